@@ -44,23 +44,6 @@ func WriteNamedArchive(ctx context.Context, w io.Writer, root image.Descriptor, 
 	return archiveAs(ctx, w, root, nameAsChosen(refName), platform, src, p, nil)
 }
 
-// WriteSparseArchive is like WriteArchive, but writes only img.Blobs, which may leave out platforms of img.Root.
-// manifest.json describes manifest, whose blobs must all be included.
-func WriteSparseArchive(
-	ctx context.Context, w io.Writer, img *image.Image, manifest image.Descriptor, refName string, src Source,
-	p Progress,
-) error {
-	n := nameAsSaved(refName)
-	docker, err := describeForDocker(ctx, manifest, n, nil, src, nil)
-	if err == nil {
-		err = writeFiles(ctx, w, img, n, docker, src, &meter{report: p})
-	}
-	if err != nil {
-		return fmt.Errorf("writing archive of %s: %w", img.Root.Digest, err)
-	}
-	return nil
-}
-
 // foreignLayersFunc builds the manifest.json entry for an image that lacks non-distributable layers. If the function
 // is nil, manifest.json is omitted.
 type foreignLayersFunc func(c *runnableImage, n imageName) *dockerEntry
@@ -175,19 +158,30 @@ func describeForDocker(
 	if err != nil {
 		return nil, err
 	}
-	p := &dockerEntry{dockerItem: dockerItem{Config: blobPath(c.Config.Digest), RepoTags: n.repoTags(), Layers: make([]string, 0, len(c.Layers))}}
+	return newDockerEntry(c, n, Omissions{}), nil
+}
+
+// newDockerEntry returns the manifest.json entry of c. It lists all layers, including those that omit leaves out.
+func newDockerEntry(c *runnableImage, n imageName, omit Omissions) *dockerEntry {
+	p := &dockerEntry{dockerItem: dockerItem{
+		Config:   blobPath(c.Config.Digest),
+		RepoTags: n.repoTags(),
+		Layers:   make([]string, 0, len(c.Layers)),
+	}}
 	for i, layer := range c.Layers {
-		name := blobPath(layer.Digest)
+		name, isWritten := blobPath(layer.Digest), i >= omit.BaseLayers
 		switch {
-		case isZstd(layer.MediaType):
-			p.zstdLayers = append(p.zstdLayers, zstdLayer{layer: layer, diffID: c.diffIDs[i]})
+		case isZstd(layer.MediaType) && omit.Zstd != ZstdCompressed:
 			name = blobPath(c.diffIDs[i])
-		case image.IsForeign(layer.MediaType):
+			if isWritten {
+				p.zstdLayers = append(p.zstdLayers, zstdLayer{layer: layer, diffID: c.diffIDs[i]})
+			}
+		case image.IsForeign(layer.MediaType) && isWritten:
 			p.foreign = append(p.foreign, layer)
 		}
 		p.Layers = append(p.Layers, name)
 	}
-	return p, nil
+	return p
 }
 
 // writeExtraLayers writes the non-distributable and decompressed zstd layers that manifest.json refers to.

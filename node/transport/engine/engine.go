@@ -4,6 +4,9 @@
 // Before version 29, the Engine stores images unpacked and without manifests, and exports them as tars of uncompressed
 // layers (GET /images/get). Package node/transport converts these to images with a reproducible digest, and writes the
 // hybrid tar for POST /images/load.
+//
+// Loads leave out the layers that the Engine has. Imports from the containerd image store read single blobs. Both fall
+// back to a whole archive.
 package engine
 
 import (

@@ -13,6 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/transport"
 )
 
@@ -47,6 +48,14 @@ func (x export) id() digest.Digest {
 		return x.only.manifest.Digest
 	}
 	return x.img.ID
+}
+
+// root returns the index or manifest that x has in the containerd image store, or nil if the Engine reports none.
+func (x export) root() *image.Descriptor {
+	if x.only != nil {
+		return &x.only.manifest
+	}
+	return x.img.root
 }
 
 // isComplete reports whether the Engine is known to have all blobs of x.

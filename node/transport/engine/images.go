@@ -32,6 +32,8 @@ type Image struct {
 
 	classic bool // whether it is in Docker's classic image store, which recreates blobs for each docker save
 
+	root *image.Descriptor // its index or manifest; only the containerd image store reports it, from Docker 28 on
+
 	// manifests lists the manifests of all the image's platforms, pulled or not. Only the containerd image store
 	// reports platforms, from Docker 28 on.
 	manifests []image.Descriptor
@@ -51,9 +53,13 @@ func (e *Engine) Image(ctx context.Context, ref string) (Image, error) {
 	return img, nil
 }
 
+// listsManifests reports whether the Engine can list the platforms of an image, as Docker 28 and later can.
+func (e *Engine) listsManifests() bool {
+	return versions.GreaterThanOrEqualTo(e.api.ClientVersion(), "1.48")
+}
+
 func (e *Engine) inspect(ctx context.Context, ref string) (Image, error) {
-	listsManifests := versions.GreaterThanOrEqualTo(e.api.ClientVersion(), "1.48")
-	got, err := e.api.ImageInspect(ctx, ref, client.ImageInspectWithManifests(listsManifests))
+	got, err := e.api.ImageInspect(ctx, ref, client.ImageInspectWithManifests(e.listsManifests()))
 	if err != nil {
 		return Image{}, imageError(err)
 	}
@@ -63,6 +69,9 @@ func (e *Engine) inspect(ctx context.Context, ref string) (Image, error) {
 		Origins: realNames(got.RepoDigests),
 		Size:    got.Size,
 		classic: got.GraphDriver != nil && len(got.GraphDriver.Data) > 0,
+	}
+	if got.Descriptor != nil && image.CheckDescriptor(*got.Descriptor) == nil {
+		img.root = got.Descriptor
 	}
 	img.setPlatforms(got.Manifests)
 	if got.Identity != nil {
@@ -153,10 +162,7 @@ func (e *Engine) Named(ctx context.Context, known map[digest.Digest]bool) ([]Ima
 
 // sharedBytes returns a lower bound for the size of the layers that two images share.
 func (img Image) sharedBytes(other Image) (n int64) {
-	common := 0
-	for common < min(len(img.layers), len(other.layers)) && img.layers[common] == other.layers[common] {
-		common++
-	}
+	common := commonLayers(img.layers, other.layers)
 	// sizes omits empty layers, so assume that all of them are among the shared ones.
 	for i := range min(len(img.sizes), common-(len(img.layers)-len(img.sizes))) {
 		n += img.sizes[i]

@@ -72,32 +72,50 @@ func (e *Engine) load(ctx context.Context, root image.Descriptor, src transport.
 	if err != nil {
 		return "", err
 	}
-	img, err := e.blobsToLoad(ctx, selected, l.Index)
+	isContainerd := e.hasContainerdStore(ctx)
+	img, err := e.blobsToLoad(ctx, selected, l.Index, isContainerd)
 	if err != nil {
 		return "", err
 	}
 	manifest := selected.manifest
-	// The ID is the config's digest, or that of the archive's root with the containerd image store.
-	ids := []digest.Digest{config.Digest, img.Root.Digest}
-	if err := e.checkNameFree(ctx, l, append(ids, manifest.Digest, root.Digest)); err != nil {
+	same := []digest.Digest{config.Digest, img.Root.Digest, manifest.Digest, root.Digest}
+	if err := e.checkNameFree(ctx, l, same); err != nil {
 		return "", err
 	}
-	err = e.send(ctx, func(w io.Writer) error {
-		return transport.WriteSparseArchive(ctx, w, img, manifest, l.Name, src, l.Progress)
-	})
+	archive, err := transport.NewSparseArchive(ctx, img, manifest, l.Name, src)
 	if err != nil {
 		return "", err
 	}
-	for _, id := range ids {
-		if _, err := e.api.ImageInspect(ctx, id.String()); err != nil {
-			continue
-		}
-		if l.Platform == nil {
-			err = e.checkUnpacked(ctx, id, manifest.Digest)
-		}
-		return id.String(), err
+	loaded, err := e.loadNeeded(ctx, archive, e.omissions(ctx, archive, l.Name, isContainerd), l.Progress)
+	if err != nil {
+		return "", err
 	}
-	return "", fmt.Errorf("the Engine does not have the image after loading it: %w", ErrRefused)
+	if l.Platform == nil && loaded.isPacked { // only the Engine's own platform gets unpacked
+		return loaded.id.String(), fmt.Errorf("%w: it has the image, but did not unpack its layers", ErrRefused)
+	}
+	return loaded.id.String(), nil
+}
+
+// loadNeeded loads a without the files in omit. If the Engine refuses that, or is left with an incomplete image, it
+// sends the whole archive.
+func (e *Engine) loadNeeded(
+	ctx context.Context, a *transport.SparseArchive, omit transport.Omissions, p transport.Progress,
+) (loadedImage, error) {
+	var writeErr error
+	err := e.send(ctx, func(w io.Writer) error {
+		writeErr = a.Write(ctx, w, omit, p)
+		return writeErr
+	})
+	var loaded loadedImage
+	if err == nil {
+		loaded, err = e.inspectLoaded(ctx, a)
+	}
+	isDone := err == nil && (loaded.isComplete || omit.BaseLayers == 0)
+	isSourceFault := writeErr != nil && !errors.Is(writeErr, errEngineDone) && !errors.Is(writeErr, io.ErrClosedPipe)
+	if isDone || isSourceFault || omit == (transport.Omissions{}) {
+		return loaded, err
+	}
+	return e.loadNeeded(ctx, a, transport.Omissions{}, p)
 }
 
 // checkNameFree returns ErrNameTaken if the Engine has a different image under l.Name, and l.Yields does not allow
@@ -129,20 +147,32 @@ func (e *Engine) checkNameFree(ctx context.Context, l Loading, same []digest.Dig
 // reports an unpacked size of 0 for such an image, unpacking has failed.
 const minUnpackCheckSize = 1 << 20
 
-// checkUnpacked returns ErrRefused if the Engine stored an image but failed to unpack it. Only the Engine's own
-// platform gets unpacked. This failure occurs only with the containerd image store, and is detectable from API 1.48
-// on.
-func (e *Engine) checkUnpacked(ctx context.Context, id, manifest digest.Digest) error {
-	got, err := e.api.ImageInspect(ctx, id.String(), client.ImageInspectWithManifests(true))
-	if err != nil {
-		return nil // this Engine does not report it
+// A loadedImage is what the Engine has after it accepted an archive.
+type loadedImage struct {
+	id         digest.Digest
+	isComplete bool // whether the Engine is known to have all its layers
+	isPacked   bool // whether the Engine is known not to have unpacked them
+}
+
+// inspectLoaded asks the Engine for the image of a. Only the containerd image store accepts an archive with missing
+// layers, or one that it fails to unpack. It reports both from API 1.48 on.
+func (e *Engine) inspectLoaded(ctx context.Context, a *transport.SparseArchive) (loadedImage, error) {
+	// The ID is the digest of the archive's root with the containerd image store, and otherwise the config's.
+	got, err := e.api.ImageInspect(ctx, a.Root().String(), client.ImageInspectWithManifests(e.listsManifests()))
+	if err != nil || got.ID != a.Root().String() {
+		if _, err := e.api.ImageInspect(ctx, a.Config().String()); err != nil {
+			return loadedImage{}, fmt.Errorf("the Engine does not have the image after loading it: %w", ErrRefused)
+		}
+		return loadedImage{id: a.Config(), isComplete: true}, nil
 	}
+	loaded := loadedImage{id: a.Root()}
 	for _, m := range got.Manifests {
-		if m.ID == manifest.String() && m.ImageData != nil && m.ImageData.Size.Unpacked == 0 && m.Size.Content > minUnpackCheckSize {
-			return fmt.Errorf("%w: it has the image, but did not unpack its layers", ErrRefused)
+		if m.ID == a.Manifest().String() {
+			loaded.isComplete = m.Available
+			loaded.isPacked = m.ImageData != nil && m.ImageData.Size.Unpacked == 0 && m.Size.Content > minUnpackCheckSize
 		}
 	}
-	return nil
+	return loaded, nil
 }
 
 // selectManifest finds the manifest and config for platform in the image root. A nil platform means the Docker

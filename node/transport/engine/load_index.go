@@ -16,10 +16,9 @@ import (
 // attestedAnnotation holds the digest of the manifest that a BuildKit attestation describes.
 const attestedAnnotation = "vnd.docker.reference.digest"
 
-// loadsIndexes reports whether the Engine can load an index without all its platforms. That needs the containerd image
-// store, and Docker 26 or later.
-func (e *Engine) loadsIndexes(ctx context.Context) bool {
-	if versions.LessThan(e.api.ClientVersion(), "1.45") {
+// hasContainerdStore reports whether the Engine is known to use the containerd image store, which came with Docker 24.
+func (e *Engine) hasContainerdStore(ctx context.Context) bool {
+	if versions.LessThan(e.api.ClientVersion(), "1.43") {
 		return false
 	}
 	got, err := e.api.Info(ctx, client.InfoOptions{})
@@ -36,15 +35,19 @@ type loadSelection struct {
 
 // blobsToLoad lists the blobs that docker pull would store, so that a loaded image gets the same ID as a pulled one.
 // parent is the multi-platform index that lists the image, or nil.
-func (e *Engine) blobsToLoad(ctx context.Context, s loadSelection, parent *image.Descriptor) (*image.Image, error) {
+func (e *Engine) blobsToLoad(
+	ctx context.Context, s loadSelection, parent *image.Descriptor, isContainerd bool,
+) (*image.Image, error) {
+	// From Docker 26 on, the containerd image store can load an index without all its platforms.
+	loadsIndexes := isContainerd && versions.GreaterThanOrEqualTo(e.api.ClientVersion(), "1.45")
 	img, err := image.Walk(ctx, s.manifest, transport.Documents(s.src))
 	switch {
 	case err != nil:
 		return nil, err
-	case image.IsIndex(s.root.MediaType) && e.loadsIndexes(ctx):
+	case image.IsIndex(s.root.MediaType) && loadsIndexes:
 		img.Root = s.root
 		return img, s.addIndex(ctx, img, s.root, 1)
-	case parent != nil && s.isChosenBy(ctx, *parent) && e.loadsIndexes(ctx):
+	case parent != nil && s.isChosenBy(ctx, *parent) && loadsIndexes:
 		img.Root = *parent
 		img.Blobs = append(img.Blobs, image.Blob{Descriptor: *parent, Role: image.RoleIndex})
 	}

@@ -3,7 +3,6 @@
 package clients
 
 import (
-	"context"
 	"io"
 	"net/http"
 	"os"
@@ -260,15 +259,7 @@ func TestLoadsIntoPodman(t *testing.T) {
 	if !fixture.EnterSandbox(t) {
 		return
 	}
-	dir := filepath.Dir(testnet.Home(t))
-	podman := tool.New(t, "podman", "--storage-driver", "vfs", "--root", filepath.Join(dir, "root"), "--runroot", filepath.Join(dir, "run"),
-		"--tmpdir", filepath.Join(dir, "tmp"), "--cgroup-manager", "cgroupfs", "--events-backend", "none")
-	socket := filepath.Join(dir, "podman.sock")
-	service := exec.Command(podman.Path, append(podman.Args, "system", "service", "--time", "0", "unix://"+socket)...)
-	sandbox.StartDaemon(t, service, func(ctx context.Context) error {
-		_, err := tool.New(t, "docker", "-H", "unix://"+socket).Run(ctx, "version")
-		return err
-	})
+	podman, socket := startPodmanService(t)
 	l := loadLabWith(t, podman, socket, nil)
 	const app = "alice/app:1"
 	d := l.release("app:1", 6001)

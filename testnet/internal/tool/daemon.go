@@ -26,6 +26,17 @@ func Docker(t *testing.T) Client {
 // namespace, or is "none".
 func StartEngine(t *testing.T, within []string, bridge, settings string) Client {
 	t.Helper()
+	return startEngine(t, within, bridge, settings, sandbox.Current().DockerFlags())
+}
+
+// StartClassicEngine starts a separate current Docker Engine with the classic image store, and returns its client.
+func StartClassicEngine(t *testing.T) Client {
+	t.Helper()
+	return startEngine(t, nil, "none", "{}", []string{"--feature", "containerd-snapshotter=false"})
+}
+
+func startEngine(t *testing.T, within []string, bridge, settings string, flags []string) Client {
+	t.Helper()
 	// Without a containerd of its own, the Engine would share the images of another.
 	containerd := StartContainerd(t, nil, within...)
 	dir := daemonDir(t)
@@ -35,7 +46,7 @@ func StartEngine(t *testing.T, within []string, bridge, settings string) Client 
 		"dockerd", "--config-file", config, "--host", socket, "--containerd", containerd.Args[len(containerd.Args)-1],
 		"--data-root", dir + "/data", "--exec-root", dir + "/exec", "--pidfile", dir + "/pid",
 		"--bridge", bridge, "--iptables=false", "--ip6tables=false", "--ip-forward=false",
-	}, sandbox.Current().DockerFlags())
+	}, flags)
 	docker := New(t, "docker", "-H", socket)
 	sandbox.StartDaemon(t, exec.Command(line[0], line[1:]...), docker.ping)
 	return docker

@@ -3,6 +3,7 @@ package p2p
 import (
 	"cmp"
 	"net"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -18,7 +19,7 @@ import (
 func (h *Host) Hints(n int) []string {
 	all := h.addrs()
 	open := slices.DeleteFunc(filterAddrs(all, func(a ma.Multiaddr) bool { return !isRelayed(a) }), h.isUnreachable)
-	direct := mostReachable(open, sockets.OutboundIP(h.cfg.Sockets), sockets.SystemOnly(h.cfg.Sockets, bridgeAddrs)())
+	direct := mostReachable(open, sockets.OutboundIP(h.cfg.Sockets), sockets.SystemOnly(h.cfg.Sockets, bridgeAddrs))
 	relayed := filterAddrs(all, isRelayed)
 	if len(relayed) == 0 {
 		relayed = h.expectedRelayAddrs()
@@ -71,11 +72,18 @@ func (h *Host) testedAddrs() (reachable, unreachable []ma.Multiaddr) {
 
 // mostReachable returns only the most widely reachable kind of address in addrs. From best to worst, the kinds are:
 // public, on the outbound interface, on other networks, on local bridges, loopback. out is the IP of the outbound
-// interface, and addresses with that IP come first.
-func mostReachable(addrs []ma.Multiaddr, out net.IP, bridges []net.IP) []ma.Multiaddr {
+// interface, and addresses with that IP come first. Listing the bridges is slow on a machine with many containers, so
+// listBridges is called only if the result depends on them.
+func mostReachable(addrs []ma.Multiaddr, out net.IP, listBridges func() []net.IP) []ma.Multiaddr {
 	has := func(a ma.Multiaddr, ips ...net.IP) bool {
 		of, err := manet.ToIP(a)
 		return err == nil && slices.ContainsFunc(ips, of.Equal)
+	}
+	isPreferred := func(a ma.Multiaddr) bool { return isPublic(a) || (has(a, out) && !manet.IsIPLoopback(a)) }
+	isExternal := func(a ma.Multiaddr) bool { return !manet.IsIPLoopback(a) }
+	var bridges []net.IP
+	if slices.ContainsFunc(addrs, isExternal) && !slices.ContainsFunc(addrs, isPreferred) {
+		bridges = listBridges()
 	}
 	rank := func(a ma.Multiaddr) int {
 		switch {
@@ -107,10 +115,9 @@ func mostReachable(addrs []ma.Multiaddr, out net.IP, bridges []net.IP) []ma.Mult
 
 // bridgeAddrs returns this machine's IPs on bridge interfaces such as docker0. It finds them on Linux only.
 func bridgeAddrs() (ips []net.IP) {
-	bridges, _ := filepath.Glob("/sys/class/net/*/bridge")
-	for _, path := range bridges {
-		i, err := net.InterfaceByName(filepath.Base(filepath.Dir(path)))
-		if err != nil {
+	all, _ := net.Interfaces()
+	for _, i := range all {
+		if _, err := os.Stat(filepath.Join("/sys/class/net", i.Name, "bridge")); err != nil {
 			continue
 		}
 		addrs, _ := i.Addrs()

@@ -115,7 +115,12 @@ func TestHintsPreferReachableAddrs(t *testing.T) {
 		{loop + lan + public, "192.168.1.5", public},
 		{"", "", ""},
 	} {
-		got := mostReachable(multiaddrs(test.own), net.ParseIP(test.out), []net.IP{net.IPv4(172, 17, 0, 1)})
+		got := mostReachable(multiaddrs(test.own), net.ParseIP(test.out), func() []net.IP {
+			if test.out != "" {
+				t.Errorf("of %stowards %q: the bridges were listed needlessly", test.own, test.out)
+			}
+			return []net.IP{net.IPv4(172, 17, 0, 1)}
+		})
 		if !slices.EqualFunc(got, multiaddrs(test.want), ma.Multiaddr.Equal) {
 			t.Errorf("of %stowards %q: %v, want %s", test.own, test.out, got, test.want)
 		}

@@ -53,7 +53,7 @@ func (s *Sharer) describe(e shareEntry) (api.SharedImage, error) {
 		}
 		out := api.SharedImage{
 			Name: e.name, Digest: said.Share.Root().Digest.String(), Since: said.Share.Created, Size: said.Share.Size, Entry: at.Index, Follow: e.Follow,
-			Magnet:     s.deps.Seeder.LinkTo(ih, "", e.name, said.Share.Size).String(),
+			Magnet:     s.deps.Seeder.ListedLinkTo(ih, "", e.name, said.Share.Size).String(),
 			ShareState: api.ShareState{Checked: e.Checked, Failed: e.Failed},
 		}
 		if out.Platform = e.platform; e.platform == allPlatforms {

@@ -72,6 +72,7 @@ type (
 		Announce(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap, p *ledger.Proved)
 		CheckLeak(ctx context.Context, root digest.Digest, allowAll bool, layers string) error
 		LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
+		ListedLinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
 		RegisterSigned(ctx context.Context, m image.TorrentMap, mapDigest digest.Digest)
 		RestoreOwn(ctx context.Context, r *ledger.Release)
 		Unregister(ctx context.Context, ih metainfo.Infohash) error

@@ -65,7 +65,7 @@ type (
 	imageSeeder interface {
 		FindHolders(ctx context.Context, ih metainfo.Infohash)
 		HoldersOf(ih metainfo.Infohash, max int) []string
-		LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
+		ListedLinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
 	}
 )
 
@@ -256,7 +256,7 @@ func (x Service) releaseResult(ctx context.Context, r index.Record) api.Found {
 	f.SignedBy = x.deps.Approver.SignedBy(ctx, r.Ref(), r.Digest)
 	if ih, err := metainfo.ParseInfohash(r.Infohash); err == nil {
 		x.deps.LocalImages.FillLocalStatus(ih, &f)
-		f.Magnet = x.deps.Seeder.LinkTo(ih, r.Author, r.Repo+":"+r.Tag, r.Size).String()
+		f.Magnet = x.deps.Seeder.ListedLinkTo(ih, r.Author, r.Repo+":"+r.Tag, r.Size).String()
 	}
 	return f
 }

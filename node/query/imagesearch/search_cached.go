@@ -194,7 +194,7 @@ func (x Service) mergedPage(
 				fetched := x.sharedResult(ctx, h.name, k)
 				f.Local, f.LocalPlatforms = fetched.Local, fetched.LocalPlatforms
 			}
-			f.Shared = k.View(h.name, x.deps.Seeder.LinkTo)
+			f.Shared = k.View(h.name, x.deps.Seeder.ListedLinkTo)
 			f.Magnet, f.Standing = f.Shared.Digests[0].Magnet, x.standingOf(index.Record{Repo: h.Repository})
 		}
 		page.Results = slices.Insert(page.Results, i, f)

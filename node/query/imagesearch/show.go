@@ -110,7 +110,7 @@ func (x Service) sharedResult(ctx context.Context, name string, k *authorlog.Kno
 		Title:       k.Title,
 		Description: k.Description,
 		Created:     k.Since,
-		Shared:      k.View(name, x.deps.Seeder.LinkTo),
+		Shared:      k.View(name, x.deps.Seeder.ListedLinkTo),
 	}
 	if len(k.Said) == 0 {
 		return f

@@ -49,12 +49,21 @@ func (s *Seeder) FindHolders(ctx context.Context, ih metainfo.Infohash) {
 // LinkTo returns a magnet link for an image that need not be local. The link names known holders, and this node,
 // through which more can be found. It has this node's BitTorrent addresses and web seeds only if the image is local.
 func (s *Seeder) LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet {
+	return s.link(s.addrs.current(), ih, author, name, size)
+}
+
+// ListedLinkTo is like [Seeder.LinkTo], for the rows of a list. This node's addresses in it may be a second old.
+func (s *Seeder) ListedLinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet {
+	return s.link(s.addrs.recent(), ih, author, name, size)
+}
+
+func (s *Seeder) link(
+	own ownAddrs, ih metainfo.Infohash, author ledger.AuthorID, name string, size int64,
+) metainfo.Magnet {
 	m := metainfo.Magnet{Infohash: ih, Name: name, Size: size, Author: string(author), Trackers: s.links.Trackers}
+	m.Addrs, m.Peers = own.libp2p, slices.Clone(own.bittorrent)
 	if s.deps.Catalog.IsPrivate() {
 		m.Network = s.deps.Ledger.Network()
-	}
-	if s.links.Peers != nil {
-		m.Addrs, m.Peers = s.links.Peers()
 	}
 	others := s.HoldersOf(ih, maxLinkOthers)
 	if _, here := s.deps.Inventory.Complete(ih); here {

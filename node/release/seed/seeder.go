@@ -44,6 +44,7 @@ type Seeder struct {
 	deps          SeederDeps
 	log           *slog.Logger
 	links         Links
+	addrs         addrCache
 	announceQueue chan *LocalImage // fetched images to be announced
 	dhtRecords    dhtRecords
 	logs          *logAnnouncer
@@ -66,6 +67,7 @@ func NewSeeder(links Links, deps SeederDeps, log *slog.Logger) *Seeder {
 		deps:          deps,
 		log:           log,
 		links:         links,
+		addrs:         addrCache{find: links.Peers},
 		announceQueue: make(chan *LocalImage, maxAnnounceQueue),
 		dhtRecords:    dhtRecords{waiting: map[string]waitingRecord{}},
 		logs:          newLogAnnouncer(deps.Store, deps.Quotas, deps.Net, log),

@@ -160,7 +160,7 @@ func (e *encoder) selectCoding(req *http.Request, f *os.File, size int64, now ti
 		}
 	}
 	c := codingOf(e.codings, req.Header.Values("Accept-Encoding"))
-	if c == nil || size < minEncodedSize || e.isLocalAddr(clientOf(req)) {
+	if c == nil || size < minEncodedSize {
 		return nil
 	}
 	if link, known := e.linkTo(clientOf(req), now); known && link.fast {
@@ -168,6 +168,9 @@ func (e *encoder) selectCoding(req *http.Request, f *os.File, size int64, now ti
 	}
 	var head [press.HeadSize]byte
 	if _, err := f.ReadAt(head[:], 0); err != nil || press.IsCompressed(head[:]) {
+		return nil
+	}
+	if e.isLocalAddr(clientOf(req)) { // last, because it lists the machine's interfaces
 		return nil
 	}
 	return c

@@ -241,7 +241,7 @@ func (s fakeSeeder) IsRemoved(infohash string) bool    { return s.n.find(infohas
 
 func (fakeSeeder) LastAccess(_ digest.Digest, otherwise time.Time) time.Time { return otherwise }
 
-func (fakeSeeder) LinkTo(ih metainfo.Infohash, _ ledger.AuthorID, _ string, _ int64) metainfo.Magnet {
+func (fakeSeeder) ListedLinkTo(ih metainfo.Infohash, _ ledger.AuthorID, _ string, _ int64) metainfo.Magnet {
 	return metainfo.Magnet{Infohash: ih}
 }
 

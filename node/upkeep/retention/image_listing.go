@@ -273,7 +273,7 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached [
 			}
 			names = append(names, name)
 			if n == 0 {
-				i.Magnet = gc.deps.Seeder.LinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, signed).String()
+				i.Magnet = gc.deps.Seeder.ListedLinkTo(ih, rec.Author, rec.Repo+":"+rec.Tag, signed).String()
 				i.Signer, _ = gc.deps.Approver.SignerOf(rec.Author)
 			}
 			if !i.Partial {
@@ -281,7 +281,7 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached [
 			}
 		}
 		if i.Magnet == "" {
-			i.Magnet = gc.deps.Seeder.LinkTo(ih, "", "", signed).String()
+			i.Magnet = gc.deps.Seeder.ListedLinkTo(ih, "", "", signed).String()
 		}
 	}
 	if len(names) == 0 && u.infohash != "" {

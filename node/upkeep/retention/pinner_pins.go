@@ -267,7 +267,7 @@ func (pn *Pinner) describePin(rec pinRecord) api.Pin {
 	if rec.platforms != nil {
 		size = 0 // the full image's size is unknown
 	}
-	p.Magnet = pn.deps.Seeder.LinkTo(ih, rec.Author, rec.Name, size).String()
+	p.Magnet = pn.deps.Seeder.ListedLinkTo(ih, rec.Author, rec.Name, size).String()
 	c, known := pn.deps.PinState.counts.Get(ih)
 	if known {
 		n := c.others

@@ -35,7 +35,7 @@ type (
 		SeekableCopies() map[digest.Digest]digest.Digest
 	}
 	collectorSeeder interface {
-		LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
+		ListedLinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
 		Unregister(ctx context.Context, ih metainfo.Infohash) error
 		Unseed(ctx context.Context, ih metainfo.Infohash, hold *seed.LocalImage)
 		WithdrawBlocked(ctx context.Context)
@@ -49,7 +49,7 @@ type (
 	pinnerSeeder interface {
 		Announce(ctx context.Context, ih metainfo.Infohash, m image.TorrentMap, p *ledger.Proved)
 		IsIntact(ctx context.Context, ih metainfo.Infohash, hold *seed.LocalImage) bool
-		LinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
+		ListedLinkTo(ih metainfo.Infohash, author ledger.AuthorID, name string, size int64) metainfo.Magnet
 		OwnRelease(ctx context.Context, ih metainfo.Infohash) *ledger.Proved
 	}
 )

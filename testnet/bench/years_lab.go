@@ -19,6 +19,11 @@ import (
 // How long a node must be calm before its work counts as done.
 const calmAfterStart, calmAfterCommand = 8 * time.Second, 2 * time.Second
 
+// calmTimeout limits the wait for a node to become calm. It includes the indexing of the largest history.
+const calmTimeout = 15 * time.Minute
+
+var errNeverCalm = fmt.Errorf("the node is still busy after %v without requests", calmTimeout)
+
 // A yearsLab is a simulated internet with a server for one history. It runs no commands after its first error.
 type yearsLab struct {
 	rig     rig // its binary is the measured program
@@ -139,6 +144,8 @@ func (l *yearsLab) cpuOf(p *process) float64 {
 // that it pauses every second or two. An average would not do: a keeper's periodic work can grow with its images.
 func (l *yearsLab) settledCPU(ctx context.Context, p *process, calm time.Duration) float64 {
 	const pause, maxShare, maxBurst = 250 * time.Millisecond, 0.01, 2 * time.Second
+	ctx, cancel := context.WithTimeoutCause(ctx, calmTimeout, errNeverCalm)
+	defer cancel()
 	used, calmSince, paused := l.cpuOf(p), time.Now(), time.Now()
 	for l.err == nil && paused.Sub(calmSince) < calm && retry.Sleep(ctx, pause) {
 		before := used
@@ -150,7 +157,7 @@ func (l *yearsLab) settledCPU(ctx context.Context, p *process, calm time.Duratio
 		}
 		paused = time.Now()
 	}
-	l.check(ctx.Err())
+	l.check(context.Cause(ctx))
 	return used
 }
 

@@ -33,6 +33,7 @@ func (n *Network) buildRetention() (err error) {
 		Blobs:       n.Blobs,
 		Layers:      n.Layers,
 		Ledger:      n.Ledger,
+		Revocations: n.Validator.Revocations,
 		Reputation:  n.reputation,
 		Clock:       n.Clock,
 		Net:         n.remote.Net,

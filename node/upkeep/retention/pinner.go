@@ -62,6 +62,8 @@ type PinnerDeps struct {
 	Domains     domainHistory  // may be nil
 	Gateway     gateway.Patterns
 	HasCIKey    bool
+	// Revocations returns a counter that increases with every event that may have made a valid release invalid.
+	Revocations func() int
 }
 
 // A metadataKeeper stores the signatures and other manifests of a pin. [completion.MetadataKeeper] implements it.
@@ -124,9 +126,10 @@ func NewPinner(deps PinnerDeps, log *slog.Logger) (*Pinner, error) {
 		deps: deps,
 		log:  log,
 		releases: releaseCache{
-			ledger: deps.Ledger,
-			ttl:    deps.PinState.Cfg.CheckEvery,
-			logs:   map[ledger.AuthorID]cachedLog{},
+			ledger:      deps.Ledger,
+			ttl:         deps.PinState.Cfg.CheckEvery,
+			revocations: deps.Revocations,
+			logs:        map[ledger.AuthorID]cachedLog{},
 		},
 		wantedChanged: make(chan struct{}, 1),
 		wantedAdded:   make(chan []wantedImage, maxUncheckedUploads),

@@ -18,9 +18,10 @@ import (
 // A releaseCache holds the releases of authors' logs in memory. When a log grows, only its new entries are read.
 type releaseCache struct {
 	ledger *ledger.Ledger
-	// ttl is the time after which a log is read again from its start. It bounds how long a revocation goes unnoticed if
-	// no entry in that log announces it.
-	ttl time.Duration
+	// ttl is the time after which a log expires. It is then read again from its start, if revocations has changed. That
+	// bounds how long a revocation goes unnoticed if no entry in that log announces it.
+	ttl         time.Duration
+	revocations func() int // see PinnerDeps.Revocations
 
 	mu   sync.Mutex
 	logs map[ledger.AuthorID]cachedLog
@@ -32,7 +33,13 @@ type cachedLog struct {
 	size     uint64
 	lastLeaf string // the last entry read; if the log now has another there, its history was replaced
 	expires  time.Time
+
+	readAt      time.Time // when the log was last read from its start
+	revocations int       // the result of releaseCache.revocations before that
 }
+
+// maxLogAge is the time after which an expired log is read again even if nothing is known to have changed.
+const maxLogAge = 24 * time.Hour
 
 var errLogChanged = errors.New("the cached releases are out of date")
 
@@ -83,17 +90,26 @@ func (c *releaseCache) update(ctx context.Context, author ledger.AuthorID, isExp
 		return cachedLog{}, err
 	}
 	log, err := c.logs[author], errLogChanged
+	revocations := c.revocations()
+	if isExpired && log.revocations == revocations && time.Since(log.readAt) < maxLogAge {
+		isExpired = false
+		log.expires = time.Now().Add(c.ttl)
+		c.dropUnused(author)
+	}
 	if !isExpired && log.size > 0 && log.size <= head.Size {
 		log, err = c.extend(ctx, author, log)
 	}
 	if errors.Is(err, errLogChanged) {
-		fresh := cachedLog{releases: make([]release, 0, cap(log.releases)), expires: time.Now().Add(c.ttl)}
+		fresh := cachedLog{
+			releases:    make([]release, 0, cap(log.releases)),
+			expires:     time.Now().Add(c.ttl),
+			readAt:      time.Now(),
+			revocations: revocations,
+		}
 		if log.index != nil {
 			fresh.index = newReleaseIndex()
 		}
-		maps.DeleteFunc(c.logs, func(a ledger.AuthorID, l cachedLog) bool {
-			return a == author || time.Since(l.expires) > c.ttl
-		})
+		c.dropUnused(author)
 		log, err = c.extend(ctx, author, fresh)
 	}
 	if err != nil {
@@ -104,6 +120,14 @@ func (c *releaseCache) update(ctx context.Context, author ledger.AuthorID, isExp
 	}
 	c.logs[author] = log
 	return log, nil
+}
+
+// dropUnused forgets the logs that nobody has asked for lately, and that of author, which the caller is replacing. The
+// caller holds mu.
+func (c *releaseCache) dropUnused(author ledger.AuthorID) {
+	maps.DeleteFunc(c.logs, func(a ledger.AuthorID, l cachedLog) bool {
+		return a == author || time.Since(l.expires) > c.ttl
+	})
 }
 
 // extend reads the entries that were appended since log was cached, and returns the updated log. It returns

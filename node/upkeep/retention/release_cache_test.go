@@ -3,6 +3,7 @@ package retention
 import (
 	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
@@ -20,7 +21,7 @@ func TestRevokedDigestNeedsNoFullRead(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	c := &releaseCache{ledger: l, ttl: time.Hour, logs: map[ledger.AuthorID]cachedLog{}}
+	c := &releaseCache{ledger: l, ttl: time.Hour, revocations: fakePolicy{}.Revocations, logs: map[ledger.AuthorID]cachedLog{}}
 	revoked := func() (tags []string) {
 		all, err := c.of(t.Context(), author)
 		if err != nil {
@@ -42,4 +43,37 @@ func TestRevokedDigestNeedsNoFullRead(t *testing.T) {
 	if got := revoked(); !slices.Equal(got, []string{"revoked"}) || c.logs[author].expires != expires {
 		t.Errorf("revoked: %v; read again: %t", got, c.logs[author].expires != expires)
 	}
+}
+
+func TestExpiredLogIsReadOnlyAfterRevocations(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		l, key := ledger.New(ledger.NewMem(), "test"), ledgertest.Key(1)
+		author := ledgertest.Author(t, l, key)
+		if _, err := ledgertest.AppendRelease(t.Context(), l, author, key, ledgertest.Release("app", "1", 0)); err != nil {
+			t.Fatal(err)
+		}
+		var reads, revocations int
+		l.ApplyNotices(func(*ledger.Entry, []string) string {
+			reads++
+			return ""
+		})
+		c := &releaseCache{
+			ledger:      l,
+			ttl:         time.Hour,
+			revocations: func() int { return revocations },
+			logs:        map[ledger.AuthorID]cachedLog{},
+		}
+		for _, step := range []struct {
+			wait               time.Duration
+			revocations, reads int
+		}{{0, 0, 1}, {c.ttl, 0, 1}, {0, 1, 1}, {c.ttl, 1, 2}, {c.ttl, 1, 2}, {maxLogAge, 1, 3}} {
+			advance(step.wait)
+			revocations = step.revocations
+			all, err := c.of(t.Context(), author)
+			if err != nil || len(all) != 1 || reads != step.reads {
+				t.Errorf("%+v: got %d releases and %v, after %d reads", step, len(all), err, reads)
+			}
+		}
+	})
 }

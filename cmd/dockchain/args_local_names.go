@@ -24,7 +24,9 @@ type localEntry struct {
 }
 
 // narrow returns the expansions of name that an argument of this kind accepts. found has those that the node knows.
-func (kind nameKind) narrow(ctx context.Context, c *api.Client, name string, found []api.FullName) ([]api.FullName, error) {
+func (g *global) narrow(
+	ctx context.Context, c *api.Client, kind nameKind, name string, found []api.FullName,
+) ([]api.FullName, error) {
 	if strings.HasPrefix(name, "sha256:") {
 		return found, nil // a digest needs no listing
 	}
@@ -39,7 +41,10 @@ func (kind nameKind) narrow(ctx context.Context, c *api.Client, name string, fou
 		}
 		return found, nil
 	case bareStored:
-		entries, err = storedEntries(ctx, c, "")
+		if g.stored == nil {
+			g.stored, err = storedEntries(ctx, c, "")
+		}
+		entries = g.stored
 	case barePinned:
 		entries, err = pinnedEntries(ctx, c)
 	case bareQueued:

@@ -125,7 +125,7 @@ func (g *global) expandName(ctx context.Context, c *api.Client, kind nameKind, n
 	if kind == bareShown && !g.ui.isTableOnTerminal() {
 		kind = bareImage // a pull must not change what a script's name means
 	}
-	if found, err = kind.narrow(ctx, c, name, found); err != nil {
+	if found, err = g.narrow(ctx, c, kind, name, found); err != nil {
 		return "", err
 	}
 	own := slices.IndexFunc(found, isOwnRelease)

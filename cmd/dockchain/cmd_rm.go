@@ -59,9 +59,10 @@ func runRemove(ctx context.Context, g *global, yes bool, targets []string) error
 	}
 	return g.withData(ctx, func(c *api.Client) error {
 		var removed []api.RemovedImage
+		queue := removalQueue{client: c, yes: yes, waiting: targets}
 		err := g.forEach(targets, "removing", func(target string) error {
-			g.noteOtherNames(ctx, c, target, targets)
-			got, err := c.Remove(ctx, api.RemoveRequest{Image: target, Yes: yes})
+			got, err := queue.next(ctx)
+			g.noteOtherNames(got, targets)
 			if errors.Is(err, api.ErrKept) {
 				if err = g.confirmRemove(target, err); err == nil {
 					got, err = c.Remove(ctx, api.RemoveRequest{Image: target, Yes: true})
@@ -84,12 +85,51 @@ func runRemove(ctx context.Context, g *global, yes bool, targets []string) error
 	})
 }
 
-// noteOtherNames says which other names the removal of target takes with it, unless the user gave them too.
-func (g *global) noteOtherNames(ctx context.Context, c *api.Client, target string, given []string) {
-	plan, _ := c.Remove(ctx, api.RemoveRequest{Image: target, DryRun: true}) // the removal itself reports errors
-	plan.Names = slices.DeleteFunc(plan.Names, func(name string) bool { return slices.Contains(given, name) })
-	if len(plan.Names) > 0 {
-		g.ui.note("Removing %s also removes %s, which is the same image.", plan.Ref, strings.Join(plan.Names, ", "))
+// A removalQueue removes images with as few requests as possible, and returns their results one at a time.
+type removalQueue struct {
+	client  *api.Client
+	yes     bool
+	waiting []string           // the images whose results next has not returned
+	results []api.RemoveResult // those that the node has sent, for the first of waiting
+}
+
+// next returns the result for the next image. With an error, it returns the names that would have gone, if they are
+// known. After [api.ErrKept], the node has not touched the later images, so the caller can ask the user first.
+func (q *removalQueue) next(ctx context.Context) (api.RemovedImage, error) {
+	images := q.waiting
+	q.waiting = q.waiting[1:]
+	if len(q.results) == 0 {
+		var err error
+		q.results, err = q.client.RemoveAll(ctx, api.RemoveAllRequest{Images: images, Yes: q.yes})
+		if isUnsupported(err) {
+			return q.removeAlone(ctx, images[0])
+		}
+		if err != nil {
+			return api.RemovedImage{}, err
+		}
+	}
+	result := q.results[0]
+	q.results = q.results[1:]
+	if result.Error != nil {
+		return result.Image, result.Error
+	}
+	return result.Image, nil
+}
+
+// removeAlone is next for a node at revision.Oldest, which takes one image in a request.
+func (q *removalQueue) removeAlone(ctx context.Context, target string) (api.RemovedImage, error) {
+	got, err := q.client.Remove(ctx, api.RemoveRequest{Image: target, Yes: q.yes})
+	if errors.Is(err, api.ErrKept) {
+		got, _ = q.client.Remove(ctx, api.RemoveRequest{Image: target, DryRun: true}) // err matters more
+	}
+	return got, err
+}
+
+// noteOtherNames says which other names a removal takes with it, unless the user gave them too.
+func (g *global) noteOtherNames(r api.RemovedImage, given []string) {
+	others := slices.DeleteFunc(slices.Clone(r.Names), func(name string) bool { return slices.Contains(given, name) })
+	if len(others) > 0 {
+		g.ui.note("Removing %s also removes %s, which is the same image.", r.Ref, strings.Join(others, ", "))
 	}
 }
 

@@ -53,6 +53,8 @@ type global struct {
 	// commands has the declared commands. The root and those that cobra adds by itself get the zero value.
 	commands map[*cobra.Command]command
 	command  command // the one that runs
+	// stored has the images on the disk, once a short name has needed them. All arguments share that listing.
+	stored []localEntry
 
 	signing     signing
 	ciKey       string        // the key for CI, if the command uses one

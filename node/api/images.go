@@ -126,6 +126,49 @@ func (c *Client) Remove(ctx context.Context, req RemoveRequest) (RemovedImage, e
 	return call(ctx, c, RouteRemove, RemoveParams{Image: req.Image, Yes: req.Yes})
 }
 
+// MaxRemovals limits the images in one [RemoveAllRequest].
+const MaxRemovals = 1000
+
+// RemoveAllRequest asks to delete several images from this node.
+//
+// See [Client.RemoveAll].
+type RemoveAllRequest struct {
+	Images []string `json:"images"`        // names, digests or magnet links
+	Yes    bool     `json:"yes,omitempty"` // confirms the removal of images that you published, share or pinned
+}
+
+// RemoveResult is the outcome for one image of a [RemoveAllRequest].
+type RemoveResult struct {
+	// Image is what was removed. With an error, it has the names that would have gone, if they are known.
+	Image RemovedImage `json:"image,omitzero"`
+	Error *Error       `json:"error,omitempty"`
+}
+
+// RemoveAllResponseBody is the answer to a [RemoveAllRequest].
+type RemoveAllResponseBody struct {
+	Results []RemoveResult `json:"results"`
+}
+
+// RemoveAll removes images as if [Client.Remove] were called for each in turn. It returns the results of the first
+// images, and at least one. It ends early after an image that fails with [ErrKept], and at the limits of a request.
+// Call it again for the rest.
+func (c *Client) RemoveAll(ctx context.Context, req RemoveAllRequest) ([]RemoveResult, error) {
+	const maxEscaped = len(`\u0026`) // the most bytes that JSON needs for one byte
+	size := 0
+	for i, name := range req.Images {
+		size += maxEscaped*len(name) + len(`"",`)
+		if i == MaxRemovals || (i > 0 && size > MaxBody/2) {
+			req.Images = req.Images[:i]
+			break
+		}
+	}
+	res, err := call(ctx, c, RouteRemoveAll, req)
+	if err == nil && (len(res.Results) == 0 || len(res.Results) > len(req.Images)) {
+		return nil, fmt.Errorf("the node returned %d results for %d images", len(res.Results), len(req.Images))
+	}
+	return res.Results, err
+}
+
 // Images returns a page of the local images, largest first, with totals for all of them.
 func (c *Client) Images(ctx context.Context, req ImagesRequest) (ImagesHere, error) {
 	return call(ctx, c, RouteImages, req)

@@ -214,6 +214,10 @@ var (
 	// Images that you published, shared or pinned need `yes=true`. `preview=TARGET` in place of `image` only returns
 	// the names that would go.
 	RouteRemove = newRoute[RemoveParams, RemovedImage]("DELETE /api/v1/images")
+	// RouteRemoveAll removes up to 1,000 images in the given order, which is much faster than a request for each. It
+	// returns a result for each, with an `error` if that removal failed. It stops after the first image that needs
+	// `yes`, and returns no results for the rest.
+	RouteRemoveAll = newRoute[RemoveAllRequest, RemoveAllResponseBody]("POST /api/v1/images/remove")
 	// RouteCacheDetails counts the stored signatures of up to 1,000 cached images, and asks the site which members
 	// have them. The lists of images, pins and search results leave both out.
 	RouteCacheDetails = newRoute[CacheDetailsRequestBody, CacheDetailsResponseBody]("POST /api/v1/cache/details")

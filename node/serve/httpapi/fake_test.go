@@ -257,6 +257,10 @@ func (f *fake) Audience(ctx context.Context, offer audiencerule.Offer) (audience
 	return f.audience(ctx, offer)
 }
 
+func (f *fake) RemoveAll(context.Context, api.RemoveAllRequest) ([]api.RemovedImage, []error) {
+	return []api.RemovedImage{{}}, []error{api.ErrNotFound}
+}
+
 func (f *fake) Remove(context.Context, api.RemoveRequest) (api.RemovedImage, error) {
 	return api.RemovedImage{}, api.ErrNotFound
 }

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/dockchains/dockchain/node/api"
 )
@@ -23,6 +24,7 @@ func (m *Mux) Pins(pins pinner, pin streamFunc[api.PinRequest, api.Pin]) {
 type collector interface {
 	Collect(context.Context, api.CollectRequest, func(api.Progress)) (api.Collected, error)
 	Remove(context.Context, api.RemoveRequest) (api.RemovedImage, error)
+	RemoveAll(context.Context, api.RemoveAllRequest) ([]api.RemovedImage, []error)
 }
 
 // Collector adds the routes that remove images and unreferenced files from the disk.
@@ -34,6 +36,21 @@ func (m *Mux) Collector(c collector) {
 		}
 		return c.Remove(ctx, api.RemoveRequest{Image: p.Image, Yes: p.Yes})
 	})
+	handle(m, api.RouteRemoveAll,
+		func(ctx context.Context, req api.RemoveAllRequest) (res api.RemoveAllResponseBody, _ error) {
+			if len(req.Images) == 0 || len(req.Images) > api.MaxRemovals {
+				return res, fmt.Errorf("%w: name between 1 and %d images", api.ErrBadRequest, api.MaxRemovals)
+			}
+			images, errs := c.RemoveAll(ctx, req)
+			for i, img := range images {
+				result := api.RemoveResult{Image: img}
+				if errs[i] != nil {
+					result.Error, _ = wireError(errs[i])
+				}
+				res.Results = append(res.Results, result)
+			}
+			return res, nil
+		})
 }
 
 // RefLists adds the routes that list the releases that a keeper keeps, and the pushes that no release contains.

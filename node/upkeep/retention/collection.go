@@ -76,12 +76,9 @@ func (gc *Collector) Discard(ctx context.Context, files []digest.Digest) error {
 		return err
 	}
 	defer done()
-	before, s := gc.deps.Blobs.Cutoff(time.Now()), newLiveSet()
-	s.brief = true
-	if err := gc.markLive(ctx, s, Sweep{DryRun: true}, func(api.CollectedItem) {}); err != nil {
-		return err
-	}
-	if err := gc.confirm(s); err != nil {
+	before := gc.deps.Blobs.Cutoff(time.Now())
+	s, err := gc.briefLiveSet(ctx)
+	if err != nil {
 		return err
 	}
 	needed := s.needed()

@@ -195,7 +195,7 @@ func (gc *Collector) resolveBlockRoot(ctx context.Context, text string) (digest.
 			return records[0].Digest, nil
 		}
 	}
-	c, err := gc.find(ctx, text)
+	c, err := gc.newSnapshot().find(ctx, text)
 	switch {
 	case err != nil:
 		return "", err

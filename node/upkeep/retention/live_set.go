@@ -76,6 +76,8 @@ type liveSet struct {
 	// releases were lost.
 	damaged []store.Held
 	remains map[digest.Digest]bool // the files of the damaged releases
+	// keepsDamaged is set if loose or remains has the files of any image that has lost some.
+	keepsDamaged bool
 }
 
 func newLiveSet() *liveSet {
@@ -123,6 +125,16 @@ func (gc *Collector) buildLiveSet(ctx context.Context, s *liveSet, sweep Sweep, 
 	err := gc.markLive(ctx, s, sweep, gone)
 	s.addSeekableCopies(gc.deps.Tars.SeekableCopies())
 	return err
+}
+
+// briefLiveSet returns the confirmed set of files in use, without changing anything.
+func (gc *Collector) briefLiveSet(ctx context.Context) (*liveSet, error) {
+	s := newLiveSet()
+	s.brief = true
+	if err := gc.markLive(ctx, s, Sweep{DryRun: true}, func(api.CollectedItem) {}); err != nil {
+		return s, err
+	}
+	return s, gc.confirm(s)
 }
 
 func (gc *Collector) markLive(ctx context.Context, s *liveSet, sweep Sweep, gone func(api.CollectedItem)) error {

@@ -114,6 +114,7 @@ func (gc *Collector) markPartial(ctx context.Context, s *liveSet, rec store.Held
 		s.stale = append(s.stale, rec)
 		return nil
 	}
+	s.keepsDamaged = true
 	m, err := gc.deps.Content.ReadMap(rec.Map)
 	// The torrent map is unreadable, but the image's manifests list the same blobs.
 	if err != nil {

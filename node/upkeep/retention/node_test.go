@@ -79,16 +79,18 @@ func runNode(t *testing.T, name string, cfg StorageConfig, test func(*testing.T,
 	t.Helper()
 	t.Run(name, func(t *testing.T) {
 		t.Parallel()
-		synctest.Test(t, func(t *testing.T) {
-			n := &testNode{t: t, alice: authortest.NewAuthor(t), inventory: seed.NewInventory()}
-			n.fetcher = &fakeFetcher{n: n}
-			var err error
-			n.blobs, err = blobs.Open(t.TempDir())
-			n.check(err)
-			n.restart(cfg)
-			test(t, n)
-		})
+		synctest.Test(t, func(t *testing.T) { test(t, newTestNode(t, cfg)) })
 	})
+}
+
+func newTestNode(t *testing.T, cfg StorageConfig) *testNode {
+	n := &testNode{t: t, alice: authortest.NewAuthor(t), inventory: seed.NewInventory()}
+	n.fetcher = &fakeFetcher{n: n}
+	var err error
+	n.blobs, err = blobs.Open(t.TempDir())
+	n.check(err)
+	n.restart(cfg)
+	return n
 }
 
 // restart replaces the services by new ones that read the saved records.
@@ -127,7 +129,7 @@ func (n *testNode) restart(cfg StorageConfig) {
 		Records: &n.records, Upstream: &n.upstream, Blobs: n.blobs, Ledger: n.alice.Ledger, Net: net, Peers: net,
 		Pause: n.paused.Load, Catalog: cat, Shares: cat, Fetcher: cat,
 		Content: seeder, LocalImages: seeder, Seeder: seeder, Inventory: n.inventory,
-		Puller: mir, Tags: mir, Pulls: n.fetcher, PinState: state, Loads: n.loads,
+		Puller: mir, Tags: mir, Pulls: n.fetcher, PinState: state, Loads: n.loads, Revocations: policy.Revocations,
 	}, log)
 	n.check(err)
 	n.openDonor()

@@ -5,9 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
-
-	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/node/api"
@@ -20,83 +17,47 @@ import (
 // Remove deletes an image and stops seeding it. Files that are still in use stay. After a crash, the same request or a
 // collection finishes the work.
 func (gc *Collector) Remove(ctx context.Context, req api.RemoveRequest) (api.RemovedImage, error) {
-	if req.Image == "" {
-		return api.RemovedImage{}, fmt.Errorf("%w: no image is named", api.ErrBadRequest)
+	result := gc.removeBatch(ctx, []api.RemoveRequest{req})[0]
+	if result.err != nil {
+		return api.RemovedImage{}, result.err
 	}
-	done, err := gc.disk.lock(ctx)
-	if err != nil {
-		return api.RemovedImage{}, err
-	}
-	defer done()
-	c, err := gc.selectImage(ctx, req.Image)
-	if err == nil && c.isEmpty() {
-		return gc.removeAbsent(ctx, req)
-	}
-	if err != nil {
-		return api.RemovedImage{}, err
-	}
-	r, err := gc.newRemoval(ctx, c)
-	if err != nil {
-		return api.RemovedImage{}, err
-	}
-	if req.DryRun {
-		return r.describe(newLiveSet()), nil
-	}
-	if why := r.keepReason(); why != "" && !req.Yes {
-		return api.RemovedImage{}, fmt.Errorf("%w: %s", api.ErrKept, why)
-	}
-	out, err := r.run(context.WithoutCancel(ctx)) // do not stop halfway
-	if err == nil {
-		roots := r.removedRoots()
-		for _, p := range r.attachments {
-			roots = append(roots, p.root)
-		}
-		gc.endUses(gc.usesOf(req.Image, roots...))
-	}
-	gc.disk.listed.invalidate()
-	gc.log.Info("image removed", "digest", r.digest, "freed", out.Freed, "err", err)
-	return out, api.SpaceError(err)
+	return result.image, nil
 }
 
-// run removes the image. It unshares and unpins the image first, so that nothing fetches it again meanwhile.
-func (r *removal) run(ctx context.Context) (out api.RemovedImage, err error) {
-	before := r.gc.deps.Blobs.Cutoff(time.Now())
-	had, err := r.buildLiveSet(ctx)
-	if err != nil {
-		return out, err
+// RemoveAll is like a call of Remove for each of req.Images in turn, and returns the two results of each. It stops
+// after the first image that needs confirmation, or when ctx is done.
+func (gc *Collector) RemoveAll(ctx context.Context, req api.RemoveAllRequest) (images []api.RemovedImage, errs []error) {
+	var all []api.RemoveRequest
+	for _, name := range req.Images {
+		all = append(all, api.RemoveRequest{Image: name, Yes: req.Yes})
 	}
+	for len(images) < len(all) {
+		for _, result := range gc.removeBatch(ctx, all[len(images):]) {
+			images, errs = append(images, result.image), append(errs, result.err)
+		}
+		if errors.Is(errs[len(errs)-1], api.ErrKept) || ctx.Err() != nil {
+			break
+		}
+	}
+	return images, errs
+}
+
+// deleteRecords removes the image, but not its files. It unshares and unpins the image first, so that nothing fetches
+// it again meanwhile. text is what the user called the image.
+func (r *removal) deleteRecords(ctx context.Context, text string) error {
+	defer r.gc.disk.listed.invalidate()
 	steps := []func(context.Context) error{r.unshare, r.recordRemoved, r.unpin, r.stopSeeding, r.unpin, r.untag}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {
-			return out, err
+			return err
 		}
 	}
-	has, err := r.buildLiveSet(ctx)
-	if err != nil {
-		return out, err
+	roots := r.removedRoots()
+	for _, p := range r.attachments {
+		roots = append(roots, p.root)
 	}
-	out = r.describe(has)
-	isMounted := func(d digest.Digest) bool { return slices.Contains(has.mounted, d) }
-	hasMounts := func(u *storedImage) bool { return u.root == r.digest && slices.ContainsFunc(u.files, isMounted) }
-	if slices.ContainsFunc(had.images, hasMounts) {
-		out.Notes = append(out.Notes,
-			"Its layers stay, because images of podman use them. They are collected after podman rmi.")
-	}
-	freed, later, err := r.free(before, had.needed(), has.needed(), has.leased)
-	if out.Freed = freed; later > 0 {
-		out.Notes = append(out.Notes, "A transfer may still need some of its files. They are removed automatically.")
-	}
-	return out, err
-}
-
-// buildLiveSet marks the files in use, without changing anything.
-func (r *removal) buildLiveSet(ctx context.Context) (*liveSet, error) {
-	s := newLiveSet()
-	s.brief = true
-	if err := r.gc.markLive(ctx, s, Sweep{DryRun: true}, func(api.CollectedItem) {}); err != nil {
-		return s, err
-	}
-	return s, r.gc.confirm(s)
+	r.gc.endUses(r.gc.usesOf(text, roots...))
+	return nil
 }
 
 func (r *removal) unshare(ctx context.Context) error {
@@ -179,7 +140,7 @@ func (r *removal) untag(context.Context) error {
 	}
 	err := kv.MakeRoom(r.gc.deps.Upstream, func(tx kv.Txn) error {
 		var errs []error
-		for _, p := range slices.Concat(r.pulled, r.children, r.attachments) {
+		for _, p := range r.untagged() {
 			for _, tag := range p.tags {
 				errs = append(errs, tx.Delete(pulled.TagKey+tag))
 			}
@@ -192,28 +153,10 @@ func (r *removal) untag(context.Context) error {
 	if err != nil {
 		return fmt.Errorf("forgetting an image of another registry: %w", err)
 	}
-	for _, p := range slices.Concat(r.pulled, r.children, r.attachments) {
+	for _, p := range r.untagged() {
 		r.gc.deps.Pulled.Forget(p.name, p.root)
 	}
 	return nil
-}
-
-// free deletes the files that were in use before the removal (had) but no longer are (has). Files that are leased,
-// or were accessed after the time before, are left for a later garbage collection. freed is the number of bytes
-// deleted, and later the number of bytes left for that collection.
-func (r *removal) free(before time.Time, had, has, leased map[digest.Digest]bool) (freed, later int64, err error) {
-	err = r.gc.deps.Blobs.Collect(before, false, func(d digest.Digest) bool {
-		if !had[d] || has[d] {
-			return true
-		}
-		size, _ := r.gc.deps.Blobs.Stat(d) // 0 if the blob is gone
-		later += size
-		return leased[d]
-	}, func(_ digest.Digest, size int64) {
-		freed += size
-		later -= size
-	})
-	return freed, later, errors.Join(err, r.gc.deps.Layers.Prune(has), r.gc.pruneTorrents(has, time.Now()))
 }
 
 // describe builds the result that the user sees: the removed names, the remaining names, and notes on side effects.

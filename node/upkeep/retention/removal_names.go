@@ -51,8 +51,8 @@ func (gc *Collector) endUses(all []transfers.RecentImage) {
 // removeAbsent handles the removal of an image that is not on the disk, because it was evicted or a client pulled it
 // without the node storing it. It only deletes the record that a client has pulled the name, and fails if there is no
 // such record either.
-func (gc *Collector) removeAbsent(ctx context.Context, req api.RemoveRequest) (api.RemovedImage, error) {
-	uses, err := gc.usesOf(req.Image), gc.notFoundError(ctx, req.Image)
+func (gc *Collector) removeAbsent(ctx context.Context, x *snapshot, req api.RemoveRequest) (api.RemovedImage, error) {
+	uses, err := gc.usesOf(req.Image), x.notFoundError(ctx, req.Image)
 	if len(uses) == 0 || !errors.Is(err, errNotOnDisk) {
 		return api.RemovedImage{}, err
 	}

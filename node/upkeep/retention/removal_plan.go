@@ -34,7 +34,7 @@ type removal struct {
 	pinned                      []digest.Digest
 }
 
-func (gc *Collector) newRemoval(ctx context.Context, c selection) (*removal, error) {
+func (gc *Collector) newRemoval(ctx context.Context, x *snapshot, c selection) (*removal, error) {
 	r := &removal{gc: gc, selection: c, digest: c.root()}
 	if _, err := gc.deps.Pinner.updateWanted(ctx); err != nil {
 		return nil, err
@@ -47,7 +47,7 @@ func (gc *Collector) newRemoval(ctx context.Context, c selection) (*removal, err
 	for _, p := range c.pulled {
 		r.names = append(r.names, p.names()...)
 	}
-	if err := r.findOtherNames(ctx); err != nil {
+	if err := r.findOtherNames(ctx, x); err != nil {
 		return nil, err
 	}
 	for _, root := range r.removedRoots() {
@@ -141,8 +141,8 @@ func (gc *Collector) displayName(noted string) string {
 }
 
 // findOtherNames finds the image's remaining names, in other registries and by other authors.
-func (r *removal) findOtherNames(ctx context.Context) error {
-	all, err := r.gc.pulledImages()
+func (r *removal) findOtherNames(ctx context.Context, x *snapshot) error {
+	all, err := x.pulledImages()
 	if err != nil {
 		return err
 	}
@@ -159,7 +159,7 @@ func (r *removal) findOtherNames(ctx context.Context) error {
 		return err
 	}
 	for _, p := range all {
-		i := slices.IndexFunc(r.pulled, func(q pulledImage) bool { return q.name == p.name && q.root == p.root })
+		i := slices.IndexFunc(r.pulled, p.isSame)
 		switch {
 		case i >= 0:
 			r.otherNames = append(r.otherNames, r.pulled[i].otherTags...)
@@ -167,7 +167,7 @@ func (r *removal) findOtherNames(ctx context.Context) error {
 			r.otherNames = append(r.otherNames, p.withAllTags().names()...)
 		}
 	}
-	held, err := r.gc.filterLocal(func(rec store.Held) bool {
+	held, err := x.filterLocal(func(rec store.Held) bool {
 		return rec.Root.Digest == r.digest && !slices.ContainsFunc(r.local, func(h store.Held) bool {
 			return h.Infohash == rec.Infohash
 		})
@@ -186,6 +186,13 @@ func (r *removal) addAttachments(all []pulledImage) error {
 	for _, p := range r.pulled {
 		names = append(names, p.name)
 	}
+	isOrdinary := func(name string) bool { return !image.IsBesideTag(name[strings.LastIndexByte(name, ':')+1:]) }
+	mayBeAttached := func(p pulledImage) bool {
+		return slices.Contains(names, p.name) && !slices.ContainsFunc(p.otherTags, isOrdinary)
+	}
+	if !slices.ContainsFunc(all, mayBeAttached) {
+		return nil
+	}
 	var attached map[digest.Digest][]digest.Digest
 	err := r.gc.deps.Upstream.View(func(tx kv.Txn) error {
 		attached = pulled.ReadAttachments(tx, names)
@@ -194,7 +201,6 @@ func (r *removal) addAttachments(all []pulledImage) error {
 	if err != nil {
 		return err
 	}
-	isOrdinary := func(name string) bool { return !image.IsBesideTag(name[strings.LastIndexByte(name, ':')+1:]) }
 	isPinned := map[digest.Digest]bool{}
 	for _, rec := range r.gc.deps.PinState.Pins.List() {
 		isPinned[rec.Digest] = true
@@ -205,7 +211,7 @@ func (r *removal) addAttachments(all []pulledImage) error {
 		}
 		for _, p := range all {
 			isAttached := p.name == subject.name && slices.Contains(attached[subject.root], p.root)
-			if !isAttached || isPinned[p.root] || slices.ContainsFunc(p.otherTags, isOrdinary) {
+			if !isAttached || isPinned[p.root] || !mayBeAttached(p) {
 				continue
 			}
 			// In a registry without the referrers API, p is an index under the tag sha256-HEX that lists the actual
@@ -237,13 +243,20 @@ func (r *removal) removedRoots() (roots []digest.Digest) {
 	return roots
 }
 
+// removesTorrent reports whether r deletes the seeded image with this infohash.
+func (r *removal) removesTorrent(infohash string) bool {
+	return slices.ContainsFunc(r.removed, func(rec store.Held) bool { return rec.Infohash == infohash })
+}
+
+// untagged returns the pulled images that lose tags or their record.
+func (r *removal) untagged() []pulledImage { return slices.Concat(r.pulled, r.children, r.attachments) }
+
 // findPins records the image's pins in r. They must be removed too, or the node would fetch the image again.
 func (r *removal) findPins() {
 	going := r.removedRoots()
 	r.pinned = nil
 	for _, rec := range r.gc.deps.PinState.Pins.List() {
-		sameTorrent := func(h store.Held) bool { return h.Infohash == rec.Infohash }
-		if !slices.Contains(going, rec.Digest) && !slices.ContainsFunc(r.removed, sameTorrent) {
+		if !slices.Contains(going, rec.Digest) && !r.removesTorrent(rec.Infohash) {
 			continue
 		}
 		r.pinned = append(r.pinned, rec.Digest)

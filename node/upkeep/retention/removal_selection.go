@@ -9,11 +9,9 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
-	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
-	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -45,10 +43,11 @@ func (c selection) root() digest.Digest {
 
 // pulledImage is an image that was pulled from a repository of another registry, with its tags there.
 type pulledImage struct {
-	name      string // the image's repository, as HOST/REPO
-	root      digest.Digest
-	tags      []string // the image's tags that are being removed, as HOST/REPO:TAG
-	otherTags []string // the image's tags that are not being removed
+	name       string // the image's repository, as HOST/REPO
+	repository string // the canonical form of name; "" if it does not parse
+	root       digest.Digest
+	tags       []string // the image's tags that are being removed, as HOST/REPO:TAG
+	otherTags  []string // the image's tags that are not being removed
 }
 
 // names returns the image's tags that are selected for removal, or NAME@DIGEST if the image has no tags.
@@ -59,6 +58,8 @@ func (p pulledImage) names() []string {
 	return p.tags
 }
 
+func (p pulledImage) isSame(q pulledImage) bool { return p.name == q.name && p.root == q.root }
+
 // withAllTags returns a copy of p with all its tags selected for removal.
 func (p pulledImage) withAllTags() pulledImage {
 	p.tags, p.otherTags = slices.Concat(p.tags, p.otherTags), nil
@@ -68,17 +69,16 @@ func (p pulledImage) withAllTags() pulledImage {
 // selectImage finds the local image that text, a name, digest or magnet link, refers to. It never selects a single
 // platform's manifest of a pulled multi-platform index, even though clients pull those by digest. Removing one would
 // leave the index incomplete.
-func (gc *Collector) selectImage(ctx context.Context, text string) (selection, error) {
-	c, err := gc.find(ctx, text)
+func (x *snapshot) selectImage(ctx context.Context, text string) (selection, error) {
+	c, err := x.find(ctx, text)
 	if err != nil || len(c.pulled) == 0 {
 		return c, err
 	}
-	all, err := gc.pulledImages()
+	all, err := x.pulledImages()
 	for _, p := range all {
-		same := func(q pulledImage) bool { return q.name == p.name && q.root == p.root }
-		if err == nil && !slices.ContainsFunc(c.pulled, same) {
+		if err == nil && !slices.ContainsFunc(c.pulled, p.isSame) {
 			var parts []pulledImage
-			parts, err = gc.childManifests(p, c.pulled)
+			parts, err = x.gc.childManifests(p, c.pulled)
 			c.pulled = slices.DeleteFunc(c.pulled, func(q pulledImage) bool {
 				return slices.ContainsFunc(parts, func(part pulledImage) bool { return part.root == q.root })
 			})
@@ -110,25 +110,25 @@ func (gc *Collector) childManifests(whole pulledImage, all []pulledImage) (parts
 
 // HasImage reports whether a name, digest or link means an image on this disk.
 func (gc *Collector) HasImage(ctx context.Context, text string) (bool, error) {
-	c, err := gc.find(ctx, text)
+	c, err := gc.newSnapshot().find(ctx, text)
 	return !c.isEmpty(), err
 }
 
-func (gc *Collector) find(ctx context.Context, text string) (c selection, err error) {
+func (x *snapshot) find(ctx context.Context, text string) (c selection, err error) {
 	if begins, ok := image.BareDigest(text); ok {
-		return gc.byDigest(begins)
+		return x.byDigest(begins)
 	}
 	if metainfo.IsMagnet(text) {
 		m, err := metainfo.ParseMagnet(text)
 		if err != nil {
 			return c, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 		}
-		c.local, err = gc.filterLocal(func(rec store.Held) bool { return rec.Infohash == m.Infohash.String() })
+		c.local, err = x.filterLocal(func(rec store.Held) bool { return rec.Infohash == m.Infohash.String() })
 		return c, err
 	}
-	c, err = gc.byName(ctx, text)
-	if ref, refErr := authorlog.ParseRegistryName(gc.deps.Catalog.Normalize(text)); refErr == nil && c.isEmpty() {
-		if earlier, err := gc.byThirdPartyName(ref); err != nil || !earlier.isEmpty() {
+	c, err = x.byName(ctx, text)
+	if ref, refErr := authorlog.ParseRegistryName(x.gc.deps.Catalog.Normalize(text)); refErr == nil && c.isEmpty() {
+		if earlier, err := x.byThirdPartyName(ref); err != nil || !earlier.isEmpty() {
 			return earlier, err // it was pulled before an author claimed the domain
 		}
 	}
@@ -136,14 +136,14 @@ func (gc *Collector) find(ctx context.Context, text string) (c selection, err er
 }
 
 // byName selects the local image that the name text means now.
-func (gc *Collector) byName(ctx context.Context, text string) (c selection, err error) {
-	ref, outside, refErr := gc.deps.Shares.ParseUpstreamRef(text)
+func (x *snapshot) byName(ctx context.Context, text string) (c selection, err error) {
+	ref, outside, refErr := x.gc.deps.Shares.ParseUpstreamRef(text)
 	if outside && refErr == nil {
-		if c, err = gc.byThirdPartyName(ref); err != nil || !c.isEmpty() {
+		if c, err = x.byThirdPartyName(ref); err != nil || !c.isEmpty() {
 			return c, err
 		}
 	}
-	t, err := gc.deps.Catalog.MovedTarget(text)
+	t, err := x.gc.deps.Catalog.MovedTarget(text)
 	if err != nil {
 		if outside && refErr == nil { // a name like postgres:17 has no author
 			return c, nil
@@ -151,23 +151,23 @@ func (gc *Collector) byName(ctx context.Context, text string) (c selection, err 
 		return c, err
 	}
 	if t.Ref.Digest == "" {
-		c.name = gc.deps.Catalog.RefOf(t.Author, t.Ref.Repo, t.Ref.Tag)
+		c.name = x.gc.deps.Catalog.RefOf(t.Author, t.Ref.Repo, t.Ref.Tag)
 		c.matches = func(name string) bool {
 			author, rest, _ := strings.Cut(name, "/")
 			return t.AcceptsAuthor(ledger.AuthorID(author)) && rest == t.Ref.Repo+":"+t.Ref.Tag
 		}
 	}
-	c.local, err = gc.byRelease(ctx, t)
+	c.local, err = x.byRelease(ctx, t)
 	return c, err
 }
 
 // byDigest selects the one image whose digest has the given prefix, under all its names.
-func (gc *Collector) byDigest(begins string) (c selection, err error) {
+func (x *snapshot) byDigest(begins string) (c selection, err error) {
 	is := func(d digest.Digest) bool { return strings.HasPrefix(d.String(), begins) }
-	if c.local, err = gc.filterLocal(func(rec store.Held) bool { return is(rec.Root.Digest) }); err != nil {
+	if c.local, err = x.filterLocal(func(rec store.Held) bool { return is(rec.Root.Digest) }); err != nil {
 		return c, err
 	}
-	all, err := gc.pulledImages()
+	all, err := x.pulledImages()
 	if err != nil {
 		return c, err
 	}
@@ -187,36 +187,9 @@ func (gc *Collector) byDigest(begins string) (c selection, err error) {
 	return c, nil
 }
 
-func (gc *Collector) filterLocal(is func(store.Held) bool) ([]store.Held, error) {
-	all, err := gc.deps.Store.AllHeld()
-	for _, hold := range gc.deps.Inventory.Partial() {
-		all = append(all, hold.Record)
-	}
-	return slices.DeleteFunc(all, func(rec store.Held) bool { return !is(rec) }), err
-}
-
-// pulledImages returns all images that were pulled from other registries. None of their tags is selected for removal
-// yet.
-func (gc *Collector) pulledImages() (all []pulledImage, err error) {
-	err = gc.deps.Upstream.View(func(tx kv.Txn) error {
-		for key, b := range tx.Each(pulled.ImageKey, "") {
-			if a, err := pulled.DecodeTagRecord(b); err == nil { // skip corrupt records
-				name, _, _ := strings.Cut(key, "@")
-				all = append(all, pulledImage{name: name, root: a.Root.Digest})
-			}
-		}
-		tags := pulled.ReadTagIndex(tx)
-		for i, p := range all {
-			all[i].otherTags = tags.Of(p.name, p.root)
-		}
-		return tx.Err()
-	})
-	return all, err
-}
-
 // byThirdPartyName selects the local images that were pulled or shared under the upstream reference ref.
-func (gc *Collector) byThirdPartyName(ref upstream.Ref) (c selection, err error) {
-	all, err := gc.pulledImages()
+func (x *snapshot) byThirdPartyName(ref upstream.Ref) (c selection, err error) {
+	all, err := x.pulledImages()
 	if err != nil {
 		return c, err
 	}
@@ -224,9 +197,9 @@ func (gc *Collector) byThirdPartyName(ref upstream.Ref) (c selection, err error)
 		c.name += ":" + image.DefaultTag
 	}
 	c.matches = func(name string) bool { return name == c.name }
+	repository := ref.Repository()
 	for _, p := range all {
-		of, err := upstream.ParseRef(p.name)
-		if err != nil || of.Repository() != ref.Repository() || (ref.Digest != "" && ref.Digest != p.root) {
+		if p.repository != repository || (ref.Digest != "" && ref.Digest != p.root) {
 			continue
 		}
 		for _, tag := range p.otherTags {
@@ -235,12 +208,12 @@ func (gc *Collector) byThirdPartyName(ref upstream.Ref) (c selection, err error)
 			}
 		}
 		if len(p.tags) > 0 || ref.Digest != "" {
-			p.otherTags = slices.DeleteFunc(p.otherTags, func(tag string) bool { return slices.Contains(p.tags, tag) })
+			p.otherTags = without(p.otherTags, p.tags)
 			c.pulled = append(c.pulled, p)
 		}
 	}
-	if c.local, err = gc.localByName(c.name); len(c.local) == 0 && err == nil {
-		c.local, err = gc.filterLocal(func(rec store.Held) bool { return gc.isSharedAs(rec, ref) })
+	if c.local, err = x.localByName(c.name); len(c.local) == 0 && err == nil {
+		c.local, err = x.filterLocal(func(rec store.Held) bool { return x.gc.isSharedAs(rec, ref) })
 	}
 	c.local = newest(c.local)
 	return c, err
@@ -271,32 +244,32 @@ func (gc *Collector) isSharedAs(rec store.Held, ref upstream.Ref) bool {
 }
 
 // localByName returns the local image that is recorded under name.
-func (gc *Collector) localByName(name string) ([]store.Held, error) {
-	infohash := gc.deps.LocalImages.LookupName(name)
-	return gc.filterLocal(func(rec store.Held) bool { return rec.Infohash == infohash })
+func (x *snapshot) localByName(name string) ([]store.Held, error) {
+	infohash := x.gc.deps.LocalImages.LookupName(name)
+	return x.filterLocal(func(rec store.Held) bool { return rec.Infohash == infohash })
 }
 
 // byRelease finds the local image that t, such as alice/app:1.0, refers to. It returns the first of these that exists:
 // the image that the user published or fetched under that tag; the local copy of the release that t resolves to now;
 // the newest local image that was ever released under that tag.
-func (gc *Collector) byRelease(ctx context.Context, t authorlog.Target) ([]store.Held, error) {
+func (x *snapshot) byRelease(ctx context.Context, t authorlog.Target) ([]store.Held, error) {
 	if t.Ref.Digest == "" {
-		if mine, err := gc.localByName(authorlog.RepoName(t) + ":" + t.Ref.Tag); err != nil || len(mine) > 0 {
+		if mine, err := x.localByName(authorlog.RepoName(t) + ":" + t.Ref.Tag); err != nil || len(mine) > 0 {
 			return mine, err
 		}
 	}
-	records, err := gc.deps.Catalog.LocalRecords(ctx, t)
+	records, err := x.gc.deps.Catalog.LocalRecords(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	now, err := gc.filterLocal(func(rec store.Held) bool {
+	now, err := x.filterLocal(func(rec store.Held) bool {
 		return slices.ContainsFunc(records, func(r index.Record) bool { return r.Infohash == rec.Infohash })
 	})
 	if err != nil || len(now) > 0 {
 		return newest(now), err
 	}
-	before, err := gc.filterLocal(func(rec store.Held) bool {
-		return slices.ContainsFunc(gc.releasesOf(ctx, rec.Infohash), func(r authorlog.Release) bool {
+	before, err := x.filterLocal(func(rec store.Held) bool {
+		return slices.ContainsFunc(x.gc.releasesOf(ctx, rec.Infohash), func(r authorlog.Release) bool {
 			return t.AcceptsAuthor(r.Author) && r.Repo == t.Ref.Repo && r.Tag == t.Ref.Tag && t.Ref.Digest == ""
 		})
 	})
@@ -329,12 +302,12 @@ func (gc *Collector) readReleases(ctx context.Context, infohash string) ([]autho
 }
 
 // notFoundError explains why there is nothing to remove.
-func (gc *Collector) notFoundError(ctx context.Context, text string) error {
-	if key, err := gc.deps.Fetches.keyOf(text); err == nil && gc.deps.Fetches.hasPending(key) {
+func (x *snapshot) notFoundError(ctx context.Context, text string) error {
+	if key, err := x.gc.deps.Fetches.keyOf(text); err == nil && x.gc.deps.Fetches.hasPending(key) {
 		return fmt.Errorf("%w: it is being fetched", api.ErrInUse)
 	}
 	if d, ok := image.MeantDigest(text[strings.LastIndex(text, "@")+1:]); ok {
-		whole, err := gc.parentImageName(ctx, d)
+		whole, err := x.parentImageName(ctx, d)
 		if err != nil {
 			return err
 		}
@@ -346,16 +319,16 @@ func (gc *Collector) notFoundError(ctx context.Context, text string) error {
 }
 
 // parentImageName names the image that a manifest or another file belongs to; "" if none does.
-func (gc *Collector) parentImageName(ctx context.Context, d digest.Digest) (name string, err error) {
-	for _, ih := range gc.deps.Inventory.WithBlob(d) {
-		if hold, ok := gc.deps.Inventory.Get(ih); ok {
-			return gc.namesOf(ctx, hold.Record)[0], nil
+func (x *snapshot) parentImageName(ctx context.Context, d digest.Digest) (name string, err error) {
+	for _, ih := range x.gc.deps.Inventory.WithBlob(d) {
+		if hold, ok := x.gc.deps.Inventory.Get(ih); ok {
+			return x.gc.namesOf(ctx, hold.Record)[0], nil
 		}
 	}
-	all, err := gc.pulledImages()
+	all, err := x.pulledImages()
 	for _, p := range all {
 		if err == nil && name == "" && p.root != d {
-			err = gc.deps.Pinner.WalkBlobs(p.root, func(part digest.Digest, _ int64) {
+			err = x.gc.deps.Pinner.WalkBlobs(p.root, func(part digest.Digest, _ int64) {
 				if part == d {
 					name = p.withAllTags().names()[0]
 				}

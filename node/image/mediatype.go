@@ -25,7 +25,15 @@ const maxMediaType = 512
 var mediaTypeRegexp = lazyregexp.New(`^[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}/[A-Za-z0-9][A-Za-z0-9!#$&^_.+-]{0,126}` +
 	"( ?; ?([A-Za-z0-9!#$%&'*+.^_`|~-]+=([A-Za-z0-9!#$%&'*+.^_`|~:/-]+|\"[ !#-\\[\\]-~]*\"))?)*$")
 
-func isMediaType(s string) bool { return len(s) <= maxMediaType && mediaTypeRegexp().MatchString(s) }
+func isMediaType(s string) bool {
+	switch s { // the regular expression is slow, and nearly every descriptor has one of these
+	case ocispec.MediaTypeImageIndex, ocispec.MediaTypeImageManifest, ocispec.MediaTypeImageConfig,
+		ocispec.MediaTypeImageLayer, ocispec.MediaTypeImageLayerGzip, ocispec.MediaTypeImageLayerZstd,
+		MediaTypeDockerList, MediaTypeDockerManifest, MediaTypeDockerConfig, MediaTypeDockerLayer:
+		return true
+	}
+	return len(s) <= maxMediaType && mediaTypeRegexp().MatchString(s)
+}
 
 // baseMediaType returns mediaType in lower case and without parameters, for comparison.
 func baseMediaType(mediaType string) string {

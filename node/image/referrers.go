@@ -19,4 +19,6 @@ func ReferrersTag(d digest.Digest) string {
 var attachmentTagRegexp = lazyregexp.New(`^sha(256|512)-[0-9a-f]{64}(\.(sig|att|sbom))?$`)
 
 // IsBesideTag reports whether tag is a referrers tag or a cosign tag (.sig, .att, .sbom), rather than an image's tag.
-func IsBesideTag(tag string) bool { return attachmentTagRegexp().MatchString(tag) }
+func IsBesideTag(tag string) bool {
+	return strings.HasPrefix(tag, "sha") && attachmentTagRegexp().MatchString(tag)
+}

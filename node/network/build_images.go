@@ -183,6 +183,7 @@ func (n *Network) buildTags(answers *tags.Answers) {
 func (n *Network) buildCache() error {
 	n.Cache = listing.New(listing.Deps{
 		Records:      n.Store.Upstream(),
+		Version:      n.Store.Version,
 		Layers:       n.Layers,
 		Origins:      n.Transfers.Origins,
 		Content:      n.Content,

@@ -8,6 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/image"
@@ -28,6 +29,7 @@ func (n *Network) buildOverview() error {
 		Forecaster:     tags.NewForecaster(n.Tags, n.Puller, n.Cache, n.cfg.ClientRole()),
 		Net:            n.remote.Net,
 		Records:        n.Store.Upstream(),
+		Version:        n.dataVersion,
 		Released:       n.releasedDigest,
 		IsRevoked:      n.isRevoked,
 		CheckRules:     n.checkStoredSignatures,
@@ -46,6 +48,11 @@ func (n *Network) buildOverview() error {
 		Now:            n.Clock.Now,
 	})
 	return nil
+}
+
+// dataVersion changes with the records, the logs, the stored images, containerd's files and the trust file.
+func (n *Network) dataVersion() memo.Version {
+	return memo.Join(n.Store.Version(), n.Layers.Version(), n.Inventory.Version(), n.Approver.PolicyVersion())
 }
 
 func (n *Network) globalName(name string) string {

@@ -99,6 +99,7 @@ func (n *Network) buildRetention() (err error) {
 		return err
 	}
 	n.Collector = retention.NewCollector(retention.CollectorDeps{
+		Version:       n.dataVersion,
 		Me:            n.Me.ID,
 		Store:         n.Store,
 		Upstream:      n.Store.Upstream(),

@@ -20,16 +20,12 @@ func (n *Network) siteConfig() site.Config {
 
 // memberStatus returns this node's version and statistics for the other members of its site, a group of nodes that
 // share cached images.
-func (n *Network) memberStatus(ctx context.Context) api.MemberStatus {
-	m := api.MemberStatus{Version: n.cfg.Version, RateLimits: n.rateLimits()}
-	s, err := n.StatusReader.Status(ctx)
+func (n *Network) memberStatus(context.Context) api.MemberStatus {
+	m, err := n.StatusReader.MemberStatus()
 	if err != nil {
 		n.log.Debug("the status sent to site members is incomplete", "err", err)
 	}
-	m.Started, m.Peers, m.Images, m.Bytes, m.Today = s.Started, s.Peers, s.Images, s.Bytes, s.Today
-	if s.Storage != nil {
-		m.Quota, m.Free = s.Storage.Quota, s.Storage.Free
-	}
+	m.Version, m.RateLimits = n.cfg.Version, n.rateLimits()
 	if report := n.podReport(); report != nil {
 		m.Problems = report.Problems
 	}

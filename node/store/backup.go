@@ -123,6 +123,7 @@ func (s *Store) fillBatch(next func() (string, []byte, error)) (more bool, err e
 	if err := s.disk.checkSpaceFor(some); err != nil {
 		return false, err
 	}
+	defer s.writes.Add()
 	batch := s.db.NewWriteBatch()
 	defer batch.Cancel()
 	for size := 0; size < some; {

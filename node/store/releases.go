@@ -49,6 +49,7 @@ func (s *Store) NoteReleases(entries ...*ledger.Entry) error {
 	if s.closed {
 		return ErrClosed
 	}
+	defer s.writes.Add()
 	batch := s.db.NewWriteBatch()
 	defer batch.Cancel()
 	for _, e := range entries {

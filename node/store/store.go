@@ -15,6 +15,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/store/internal/fsck"
@@ -85,6 +86,8 @@ type Store struct {
 
 	unsynced     atomic.Pointer[changeSet] // nil if all is committed; replaced under buckets.upstream
 	syncRequests chan struct{}
+
+	writes memo.Counter
 
 	buckets buckets
 	writeMu sync.Mutex // serializes read-modify-write operations
@@ -191,6 +194,7 @@ func (s *Store) updateDisposable(fn func(*badger.Txn) error) error {
 // transact runs a read-write transaction, and commits it if fn has written something.
 func (s *Store) transact(fn func(*badger.Txn) (wrote bool, err error)) error {
 	if err := s.disk.checkSpace(); err != nil {
+		s.writes.Add() // some services keep a refused change in memory
 		return err
 	}
 	defer s.acquire()()
@@ -211,12 +215,17 @@ func (s *Store) transact(fn func(*badger.Txn) (wrote bool, err error)) error {
 
 // commit commits txn, unless it may have read damaged records.
 func (s *Store) commit(txn *badger.Txn) error {
+	defer s.writes.Add()
 	if err := s.failure(); err != nil {
 		return err
 	}
 	s.readahead.update(s.disk.records())
 	return s.watermark.commit(txn)
 }
+
+// Version changes with each write, before that returns. Only [Store.SaveUsage] and [Store.SaveReputation] do not
+// count, because they save state whose owners read it once, at the start.
+func (s *Store) Version() memo.Version { return s.writes.Version() }
 
 // view reads in one transaction.
 func (s *Store) view(fn func(*badger.Txn) error) error {

@@ -94,6 +94,7 @@ func (s *Store) NoteAbout(entries ...*ledger.Entry) error {
 	if s.closed {
 		return ErrClosed
 	}
+	defer s.writes.Add()
 	batch := s.db.NewWriteBatch()
 	defer batch.Cancel()
 	for _, key := range keys {

@@ -144,6 +144,7 @@ func (s *Store) tryUnsynced(t *bucketTxn) bool {
 		return false
 	}
 	s.unsynced.Store(all)
+	s.writes.Add()
 	select {
 	case s.syncRequests <- struct{}{}:
 	default:

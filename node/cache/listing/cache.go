@@ -12,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/lru"
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/site"
@@ -25,6 +26,7 @@ import (
 // Deps are the dependencies of [Cache].
 type Deps struct {
 	Records     kv.Bucket             // store.Upstream
+	Version     func() memo.Version   // of Records
 	Layers      *contentstore.Overlay // the node's blobs, and the cached layers that only containerd stores
 	Origins     *access.Origins
 	Content     imageContent
@@ -59,6 +61,7 @@ type Cache struct {
 	outlines *lru.LRU[digest.Digest, []Blob]
 	roots    *lru.LRU[digest.Digest, Blob]
 	configs  *lru.LRU[digest.Digest, configSummary]
+	decoded  memo.Value[uint64, []CachedImage]
 }
 
 // New returns a Cache.
@@ -133,13 +136,7 @@ func (c *Cache) List() ([]CachedImage, error) {
 	}
 	all := make([]CachedImage, 0, len(byID))
 	for _, img := range byID {
-		for _, d := range append(slices.Clip(img.manifests), img.Root.Digest) {
-			if at := c.deps.LocalImages.LastAccess(d, img.LastPull); at.After(img.LastPull) {
-				img.LastPull = at.UTC()
-			}
-		}
-		c.classify(img)
-		img.IsImportedList = slices.ContainsFunc(img.Tags, image.IsBesideTag) && c.isImportedList(img.Root)
+		c.complete(img)
 		all = append(all, *img)
 	}
 	slices.SortFunc(all, func(a, b CachedImage) int {
@@ -150,6 +147,17 @@ func (c *Cache) List() ([]CachedImage, error) {
 		)
 	})
 	return all, nil
+}
+
+// complete sets the fields of img that do not follow from its records alone.
+func (c *Cache) complete(img *CachedImage) {
+	for _, d := range append(slices.Clip(img.manifests), img.Root.Digest) {
+		if at := c.deps.LocalImages.LastAccess(d, img.LastPull); at.After(img.LastPull) {
+			img.LastPull = at.UTC()
+		}
+	}
+	c.classify(img)
+	img.IsImportedList = slices.ContainsFunc(img.Tags, image.IsBesideTag) && c.isImportedList(img.Root)
 }
 
 func (c *Cache) isImportedList(root image.Descriptor) bool {
@@ -166,11 +174,14 @@ func (c *Cache) isImportedList(root image.Descriptor) bool {
 
 // ByDigest groups the images of [Cache.List] by their digests, and sorts each group by repository.
 func (c *Cache) ByDigest() (map[digest.Digest][]CachedImage, error) {
-	all, err := c.List()
-	slices.SortFunc(all, func(a, b CachedImage) int { return cmp.Compare(a.Repository, b.Repository) })
-	groups := map[digest.Digest][]CachedImage{}
-	for _, img := range all {
-		groups[img.Root.Digest] = append(groups[img.Root.Digest], img)
+	byID, err := c.images()
+	groups := make(map[digest.Digest][]CachedImage, len(byID))
+	for id, img := range byID {
+		c.complete(img)
+		groups[id.Digest] = append(groups[id.Digest], *img)
+	}
+	for _, group := range groups {
+		slices.SortFunc(group, func(a, b CachedImage) int { return cmp.Compare(a.Repository, b.Repository) })
 	}
 	return groups, err
 }
@@ -178,7 +189,7 @@ func (c *Cache) ByDigest() (map[digest.Digest][]CachedImage, error) {
 // Digests returns the digests of the images in [Cache.List], at less cost.
 func (c *Cache) Digests() (map[digest.Digest]bool, error) {
 	byID, err := c.images()
-	roots := map[digest.Digest]bool{}
+	roots := make(map[digest.Digest]bool, len(byID))
 	for id := range byID {
 		roots[id.Digest] = true
 	}
@@ -197,13 +208,17 @@ func (c *Cache) classify(img *CachedImage) {
 	img.Intranet = !img.Private && widest == access.Intranet
 }
 
-// images reads the records, adds their tags, and merges each index with its manifests.
-func (c *Cache) images() (byID map[ImageID]*CachedImage, err error) {
-	if byID, err = c.records(func(ImageID) bool { return true }); err == nil {
-		err = c.addTags(byID)
-	}
+// images returns a copy of the records with their tags, and merges each index with its manifests. Only the decoded
+// records are remembered, so nothing but a write to the database can outdate them.
+func (c *Cache) images() (map[ImageID]*CachedImage, error) {
+	decoded, err := c.decoded.Get(c.deps.Version().Number, c.decode)
 	if err != nil {
 		return nil, fmt.Errorf("listing the cached images: %w", err)
+	}
+	byID := make(map[ImageID]*CachedImage, len(decoded))
+	for _, img := range decoded {
+		img.Tags = slices.Clone(img.Tags)
+		byID[img.ID()] = &img
 	}
 	var merged []ImageID
 	for _, img := range byID {
@@ -224,6 +239,22 @@ func (c *Cache) images() (byID map[ImageID]*CachedImage, err error) {
 		delete(byID, id)
 	}
 	return byID, nil
+}
+
+// decode reads all records, and adds their tags.
+func (c *Cache) decode() ([]CachedImage, error) {
+	byID, err := c.records(func(ImageID) bool { return true })
+	if err != nil {
+		return nil, err
+	}
+	if err := c.addTags(byID); err != nil {
+		return nil, err
+	}
+	all := make([]CachedImage, 0, len(byID))
+	for _, img := range byID {
+		all = append(all, *img)
+	}
+	return all, nil
 }
 
 // records returns the wanted manifests and indexes that were pulled. It skips corrupt records.

@@ -12,6 +12,7 @@ import (
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/image"
@@ -26,6 +27,7 @@ type cacheFixture struct {
 	t       *testing.T
 	indexes map[digest.Digest][]byte
 	reads   int
+	writes  memo.Counter
 }
 
 func newCacheFixture(t *testing.T) *cacheFixture {
@@ -36,6 +38,7 @@ func newCacheFixture(t *testing.T) *cacheFixture {
 	}
 	f.Cache = New(Deps{
 		Records:      records,
+		Version:      f.writes.Version,
 		Origins:      origins,
 		Content:      f,
 		Gates:        f,
@@ -57,6 +60,7 @@ func (*cacheFixture) Origins(context.Context, string, digest.Digest) []access.Or
 
 // pull records n indexes with one platform each, under the tags 0, 1 and so on, and returns the last digest.
 func (f *cacheFixture) pull(name string, n int) (last digest.Digest) {
+	defer f.writes.Add()
 	err := f.deps.Records.Update(func(tx kv.Txn) (err error) {
 		for i := range n {
 			m := image.Descriptor{MediaType: ocispec.MediaTypeImageManifest, Digest: digest.FromString(fmt.Sprint(i)), Size: 9}
@@ -154,4 +158,43 @@ func FuzzCacheDecoders(f *testing.F) {
 			t.Error(err)
 		}
 	})
+}
+
+// countedViews counts the read transactions of a bucket.
+type countedViews struct {
+	kv.Bucket
+	count int
+}
+
+func (b *countedViews) View(fn func(kv.Txn) error) error {
+	b.count++
+	return b.Bucket.View(fn)
+}
+
+func TestRecordsAreReadOnlyAfterAWrite(t *testing.T) {
+	t.Parallel()
+	f := newCacheFixture(t)
+	views := &countedViews{Bucket: f.deps.Records}
+	f.deps.Records = views
+	list := func(want int) []CachedImage {
+		t.Helper()
+		all, err := f.List()
+		if err != nil || len(all) != want {
+			t.Fatalf("List() has %d images, want %d: %v", len(all), want, err)
+		}
+		return all
+	}
+	f.pull("quay.io/org/app", 1)
+	list(1)[0].Tags[0] = "changed by a caller"
+	views.count = 0
+	if tags := list(1)[0].Tags; tags[0] != "0" {
+		t.Errorf("the tags are %q, want 0", tags)
+	}
+	f.deps.IsPinned = func(digest.Digest) bool { return true }
+	list(2) // a pinned platform is an image of its own
+	if views.count > 0 {
+		t.Errorf("the unchanged records were read %d times", views.count)
+	}
+	f.pull("quay.io/org/other", 1)
+	list(4)
 }

@@ -30,7 +30,7 @@ func (r *Reader) Forecast(ctx context.Context, req api.ForecastRequest) (api.For
 		return api.Forecast{}, err
 	}
 	if len(req.Images) == 0 {
-		return r.forecast(ctx, sum.used)
+		return r.forecast(ctx, sum.used, nil)
 	}
 	var named []usedImage
 	for _, text := range req.Images {
@@ -48,10 +48,11 @@ func (r *Reader) Forecast(ctx context.Context, req api.ForecastRequest) (api.For
 		}
 		named = append(named, u)
 	}
-	return r.forecast(ctx, named)
+	return r.forecast(ctx, named, nil)
 }
 
-func (r *Reader) forecast(ctx context.Context, used []usedImage) (api.Forecast, error) {
+// forecast judges the used images, unless their verdicts are in known, which may be nil.
+func (r *Reader) forecast(ctx context.Context, used []usedImage, known *verdictTable) (api.Forecast, error) {
 	f := api.Forecast{Safe: []string{}, AtRisk: []api.ImageAtRisk{}, MoreImages: len(used) > api.MaxHolderQuery}
 	var local, shared []usedImage
 	isLocal := r.localNames(ctx)
@@ -62,19 +63,44 @@ func (r *Reader) forecast(ctx context.Context, used []usedImage) (api.Forecast, 
 			shared = append(shared, u)
 		}
 	}
-	err := errors.Join(r.judgeAll(ctx, &f, shared, r.deps.Site.HasSecret()), r.judgeAll(ctx, &f, local, false))
+	err := errors.Join(
+		r.addVerdicts(ctx, &f, shared, r.deps.Site.HasSecret(), known),
+		r.addVerdicts(ctx, &f, local, false, known),
+	)
 	slices.SortStableFunc(f.AtRisk, func(a, b api.ImageAtRisk) int { return cmp.Compare(rankOf(a), rankOf(b)) })
 	return f, err
 }
 
-// judgeAll adds the used names to f. Other members count only if withSite is set.
-func (r *Reader) judgeAll(ctx context.Context, f *api.Forecast, used []usedImage, withSite bool) error {
+// addVerdicts adds the used names to f. Other members count only if withSite is set.
+func (r *Reader) addVerdicts(
+	ctx context.Context, f *api.Forecast, used []usedImage, withSite bool, known *verdictTable,
+) error {
+	verdicts, missed, err := r.verdictsOn(ctx, used, withSite, known)
+	f.Missed = max(f.Missed, missed)
+	for i, v := range verdicts {
+		img := v.image
+		img.LastUsed = used[i].At
+		img.Pinned = r.deps.IsPinned(img.Digest)
+		if !img.Fails && v.lacksMetadata {
+			f.SkipMetadata = append(f.SkipMetadata, img.Name)
+		}
+		if img.Reason == "" {
+			f.Safe = append(f.Safe, img.Name)
+		} else {
+			f.AtRisk = append(f.AtRisk, img)
+		}
+	}
+	return err
+}
+
+// judgeAll returns the verdict on each used name, and how many members did not answer. It updates the names' digests.
+func (r *Reader) judgeAll(ctx context.Context, used []usedImage, withSite bool) (all []verdict, missed int, _ error) {
 	if len(used) == 0 {
-		return nil
+		return nil, 0, nil
 	}
 	questions, offers, err := r.resolve(ctx, used, withSite)
 	if err != nil {
-		return err
+		return nil, 0, err
 	}
 	var ids []listing.ImageID
 	var platforms []string
@@ -90,18 +116,18 @@ func (r *Reader) judgeAll(ctx context.Context, f *api.Forecast, used []usedImage
 	})
 	outlooks, missed, err := r.askOutlooks(ctx, questions, withSite)
 	if err := cmp.Or(g.Wait(), err); err != nil {
-		return fmt.Errorf("looking for the holders of images: %w", err)
+		return nil, 0, fmt.Errorf("looking for the holders of images: %w", err)
 	}
 	served, err := r.askForServed(ctx, questions, offers, outlooks, withSite)
 	if err != nil {
-		return fmt.Errorf("looking for the images of served machines: %w", err)
+		return nil, 0, fmt.Errorf("looking for the images of served machines: %w", err)
 	}
-	f.Missed = max(f.Missed, missed)
 	for i, u := range used {
 		held := slices.DeleteFunc(holders.Of[i], func(h api.CacheHolder) bool { return !withSite && !h.Self })
 		e := evidence{u, held, holders.Offered[i], outlooks[i], withSite}
 		img := e.judge()
-		if u.id().Repository == "" && r.deps.IsRevoked(ctx, u.Name) {
+		isPublished := ids[i].Repository == ""
+		if isPublished && r.deps.IsRevoked(ctx, u.Name) {
 			img.Fails, img.Reason = true, "its author has revoked it"
 			img.Fix = "use another release, and run dockchain rm " + u.Name
 		}
@@ -112,16 +138,10 @@ func (r *Reader) judgeAll(ctx context.Context, f *api.Forecast, used []usedImage
 		if member := e.onlyOneWithTag(offers[i]); img.Reason == "" && missed == 0 && member != "" {
 			img.Reason, img.Fix = "only "+member+" knows the tag", copyFix+u.Name
 		}
-		if !img.Fails && e.lacksMetadata() {
-			f.SkipMetadata = append(f.SkipMetadata, img.Name)
-		}
-		if img.Pinned = r.deps.IsPinned(img.Digest); img.Reason == "" {
-			f.Safe = append(f.Safe, img.Name)
-		} else {
-			f.AtRisk = append(f.AtRisk, img)
-		}
+		isStable := isPublished || e.isStable(questions[i].Offer)
+		all = append(all, verdict{image: img, lacksMetadata: e.lacksMetadata(), isStable: isStable})
 	}
-	return nil
+	return all, missed, nil
 }
 
 // resolve returns the question about each image, with the digest that its name would mean in an outage, and the

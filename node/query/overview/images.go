@@ -11,6 +11,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/listing"
 	"github.com/dockchains/dockchain/node/cache/pulled"
@@ -70,13 +71,40 @@ func (u usedImage) id() listing.ImageID {
 type imageNamer struct {
 	globalName func(string) string
 	cachedTag  func(upstream.Ref) (pulled.TagRecord, bool)
+	names      *memo.Table[string, canonicalName]
+	digests    *memo.Table[string, digest.Digest]
+}
+
+type canonicalName struct {
+	name    string
+	isValid bool
 }
 
 // canonical returns the one spelling of a name. ok is false if it has none, and for the tags under which tools store
 // signatures and referrers.
 func (n imageNamer) canonical(name string) (_ string, ok bool) {
-	name = transfers.CanonicalName(n.globalName(name))
-	return name, isImageName(name) && !strings.Contains(name, ":sha256-")
+	c, isKnown := n.names.Get(name)
+	if !isKnown {
+		c.name = transfers.CanonicalName(n.globalName(name))
+		c.isValid = isImageName(c.name) && !strings.Contains(c.name, ":sha256-")
+		n.names.Set(name, c)
+	}
+	return c.name, c.isValid
+}
+
+// tagged returns the digest of the cached tag with this name, or "" if there is none.
+func (n imageNamer) tagged(name string) digest.Digest {
+	d, isKnown := n.digests.Get(name)
+	if isKnown {
+		return d
+	}
+	if ref, err := upstream.ParseRef(name); err == nil && ref.Tag != "" {
+		if tag, ok := n.cachedTag(ref); ok {
+			d = tag.Root.Digest
+		}
+	}
+	n.digests.Set(name, d)
+	return d
 }
 
 // countPulls counts the clients' successful pulls since the given time, by name.
@@ -148,11 +176,7 @@ func (n imageNamer) lists(record []transfers.RecentImage) (l nameLists) {
 	l.Removed = firstN(newestUses(l.Removed), maxRemoved)
 	for _, list := range [][]usedImage{l.Used, l.Pinned} {
 		for i, u := range list {
-			if ref, err := upstream.ParseRef(u.Name); err == nil && ref.Tag != "" {
-				if tag, ok := n.cachedTag(ref); ok {
-					list[i].Digest = tag.Root.Digest
-				}
-			}
+			list[i].Digest = cmp.Or(n.tagged(u.Name), u.Digest)
 		}
 	}
 	return l

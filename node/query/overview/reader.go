@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/cache/listing"
@@ -36,7 +38,8 @@ type Deps struct {
 	Cache      *listing.Cache
 	Forecaster *tags.Forecaster
 	Net        peers.Network
-	Records    kv.Bucket // store.Upstream
+	Records    kv.Bucket           // store.Upstream
+	Version    func() memo.Version // of the records, the blobs and the trust file
 	Status     func(context.Context) (api.Status, error)
 	// Certificates returns those that the node's listeners serve, by the name of their setting.
 	Certificates   func() map[string]*x509.Certificate
@@ -63,6 +66,10 @@ type Deps struct {
 type Reader struct {
 	deps    Deps
 	started chan struct{}
+
+	verdicts       memo.Map[verdictKey, verdict]
+	canonicalNames memo.Map[string, canonicalName]
+	tagDigests     memo.Map[string, digest.Digest]
 
 	mu      sync.Mutex
 	history history
@@ -92,7 +99,7 @@ func (r *Reader) Overview(ctx context.Context, wholeSite bool) (api.Overview, er
 			return api.Overview{}, err
 		}
 	}
-	f, err := r.forecast(ctx, sum.used)
+	f, err := r.forecast(ctx, sum.used, r.knownVerdicts())
 	o.AtRisk, o.AtRiskTotal, o.RecentImages = firstN(f.AtRisk, maxAtRisk), len(f.AtRisk), len(f.AtRisk)+len(f.Safe)
 	o.Missed, o.MoreImages = max(o.Missed, f.Missed), f.MoreImages
 	return o, err
@@ -229,7 +236,15 @@ func (r *Reader) report(ctx context.Context, status api.Status, end time.Time) (
 	return own, nil
 }
 
-func (r *Reader) namer() imageNamer { return imageNamer{r.deps.GlobalName, r.deps.Tags.Cached} }
+func (r *Reader) namer() imageNamer {
+	version := r.deps.Version()
+	return imageNamer{
+		globalName: r.deps.GlobalName,
+		cachedTag:  r.deps.Tags.Cached,
+		names:      r.canonicalNames.At(version),
+		digests:    r.tagDigests.At(version),
+	}
+}
 
 // usage returns the part of a report that goes into the history, and the daily statistics behind it.
 func (r *Reader) usage(ctx context.Context, end time.Time) (report, []api.RegistryFigures, error) {
@@ -253,10 +268,11 @@ func (r *Reader) usage(ctx context.Context, end time.Time) (report, []api.Regist
 func (r *Reader) localNames(ctx context.Context) func(usedImage) bool {
 	byHost := map[string]bool{}
 	return func(u usedImage) bool {
-		ref, err := upstream.ParseRef(u.Name)
-		if _, ok := byHost[ref.Host]; !ok && err == nil {
-			byHost[ref.Host] = r.deps.IsThisMachine(ctx, ref)
+		host, _, _ := strings.Cut(u.Name, "/")
+		if _, ok := byHost[host]; !ok {
+			ref, err := upstream.ParseRef(u.Name)
+			byHost[host] = err == nil && r.deps.IsThisMachine(ctx, ref)
 		}
-		return byHost[ref.Host]
+		return byHost[host]
 	}
 }

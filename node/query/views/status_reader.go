@@ -96,6 +96,21 @@ func (r *StatusReader) Status(ctx context.Context) (api.Status, error) {
 	return s, err
 }
 
+// MemberStatus returns the figures that the members of a site show of each other.
+func (r *StatusReader) MemberStatus() (api.MemberStatus, error) {
+	u := r.deps.Blobs.Usage()
+	today, err := r.today()
+	return api.MemberStatus{
+		Started: r.deps.Peers.Started,
+		Peers:   len(r.deps.Net.Connected()),
+		Images:  len(r.deps.Inventory.All()),
+		Bytes:   u.Bytes,
+		Quota:   u.Quota,
+		Free:    u.Free,
+		Today:   today,
+	}, err
+}
+
 // Brief returns the part of the status that does not depend on the stored images.
 func (r *StatusReader) Brief() (s api.Status, err error) {
 	s.Author, s.Started = string(r.deps.Me.ID), r.deps.Peers.Started

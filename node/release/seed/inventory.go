@@ -8,6 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -56,6 +57,8 @@ type Inventory struct {
 
 	version uint64        // counts additions and removals
 	added   []*LocalImage // the additions since the last removal
+
+	changes memo.Counter
 }
 
 // NewInventory returns an empty Inventory.
@@ -91,6 +94,7 @@ func (h *Inventory) Add(ih metainfo.Infohash, hold *LocalImage) {
 		delete(h.lost, ih)
 	}
 	h.version, h.added = h.version+1, append(h.added, hold)
+	h.changes.Add()
 	h.ByBlob[hold.Record.Map] = append(h.ByBlob[hold.Record.Map], ih)
 	for _, b := range hold.Map.Blobs {
 		h.ByBlob[b.Digest] = append(h.ByBlob[b.Digest], ih)
@@ -102,6 +106,10 @@ func (h *Inventory) Add(ih metainfo.Infohash, hold *LocalImage) {
 		}
 	}
 }
+
+// Version changes when an image, or an index that lists one, is added or removed. The node's start does that without a
+// write.
+func (h *Inventory) Version() memo.Version { return h.changes.Version() }
 
 // SetLost sets or clears the mark that a formerly complete image lacks a file.
 func (h *Inventory) SetLost(ih metainfo.Infohash, lost bool) {
@@ -146,6 +154,7 @@ func (h *Inventory) removeLocked(ih metainfo.Infohash) {
 // unindexBlobs removes an image's entries from ByBlob and Layer. The caller holds mu.
 func (h *Inventory) unindexBlobs(ih metainfo.Infohash, hold *LocalImage) {
 	h.version, h.added = h.version+1, nil
+	h.changes.Add()
 	h.unindexBlob(hold.Record.Map, ih)
 	for _, b := range hold.Map.Blobs {
 		h.unindexBlob(b.Digest, ih)

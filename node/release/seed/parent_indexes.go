@@ -82,6 +82,7 @@ func (h *Inventory) addParentIndex(ih metainfo.Infohash, index digest.Digest) bo
 	}
 	h.parentIndexes[ih] = append(h.parentIndexes[ih], index)
 	h.ByBlob[index] = append(h.ByBlob[index], ih)
+	h.changes.Add()
 	return true
 }
 

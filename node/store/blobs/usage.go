@@ -12,6 +12,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/filesys"
+	"github.com/dockchains/dockchain/internal/memo"
 )
 
 // usage tracks the store's size and which blobs are in use. An unreferenced blob may be about to be referenced: a
@@ -22,7 +23,8 @@ import (
 //
 // The zero value is ready to use.
 type usage struct {
-	opened time.Time
+	opened  time.Time
+	changes memo.Counter
 
 	mu       sync.Mutex // guards these fields; also held while a blob is moved into place or removed
 	lastUsed map[digest.Digest]time.Time
@@ -171,6 +173,7 @@ func (s *Store) moveOut(d digest.Digest) error {
 func (s *Store) withAccounting(d digest.Digest, change func() error) error {
 	before, was := sizeOf(s.Path(d))
 	err := change()
+	defer s.changes.Add()
 	s.pruneUnsynced(d)
 	after, is := sizeOf(s.Path(d))
 	s.bytes += after - before
@@ -191,6 +194,15 @@ func (s *Store) withAccounting(d digest.Digest, change func() error) error {
 		}
 	}
 	return err
+}
+
+// Version changes when a blob is added or removed, also by another program.
+func (s *Store) Version() memo.Version {
+	v := memo.Join(s.changes.Version(), memo.OfDir(s.UnsyncedDir()))
+	for _, alg := range algorithms {
+		v = memo.Join(v, memo.OfDir(s.blobDir(alg)))
+	}
+	return v
 }
 
 // OnAdded adds a callback that runs for each new blob, before the blob can be removed. Add it before storing any blob.

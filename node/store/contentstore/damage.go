@@ -53,6 +53,7 @@ func (o *Overlay) verify(ctx context.Context, d digest.Digest, pace func(n int))
 
 func (o *Overlay) markDamaged(d digest.Digest, info fs.FileInfo, cause error) {
 	o.damaged.Set(d, info.ModTime())
+	o.damages.Add()
 	o.log.Warn("ignoring a damaged file in containerd's store", "digest", d, "err", cause)
 }
 

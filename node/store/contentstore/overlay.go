@@ -25,6 +25,7 @@ import (
 	"log/slog"
 	"maps"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -33,6 +34,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/internal/lru"
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
@@ -49,6 +51,7 @@ type Overlay struct {
 	records kv.Bucket
 	log     *slog.Logger
 	damaged *lru.LRU[digest.Digest, time.Time] // modification times of containerd's damaged files
+	damages memo.Counter
 
 	saving sync.Mutex // held while links change, and taken before mu
 
@@ -76,6 +79,18 @@ func NewOverlay(dir string, own *blobs.Store, records kv.Bucket, log *slog.Logge
 
 // IsEnabled reports whether containerd's store is configured.
 func (o *Overlay) IsEnabled() bool { return o.dir != "" }
+
+// Version changes when a blob is added, removed or found damaged, in the node's store or in containerd's. Links are
+// records, so the database's version covers them.
+func (o *Overlay) Version() memo.Version {
+	v := memo.Join(o.own.Version(), o.damages.Version())
+	if o.IsEnabled() {
+		for _, alg := range []digest.Algorithm{digest.SHA256, digest.SHA512} {
+			v = memo.Join(v, memo.OfDir(filepath.Join(o.dir, "blobs", alg.String())))
+		}
+	}
+	return v
+}
 
 // Stat returns the size of an own or linked blob, or [api.ErrNoBlob].
 func (o *Overlay) Stat(d digest.Digest) (int64, error) { return o.size(d, o.own.Stat) }

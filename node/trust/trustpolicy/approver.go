@@ -8,6 +8,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/lru"
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/cosign"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -112,6 +113,12 @@ func NewApprover(file *PolicyFile, deps ApproverDeps, log *slog.Logger) *Approve
 // PolicyError returns the error from loading the policy file, or nil. Until the file has loaded once, every image that
 // a rule could match is refused.
 func (ap *Approver) PolicyError() error { return ap.file.Err() }
+
+// PolicyVersion changes with the people and rules that apply.
+func (ap *Approver) PolicyVersion() memo.Version {
+	_, version, _ := ap.file.read()
+	return memo.Version{Number: uint64(version)}
+}
 
 // OnEntries invalidates the cached results of signature rule checks if the new log entries could add or revoke
 // signatures.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/listing"
@@ -51,7 +52,8 @@ type CollectorDeps struct {
 	Pulled        pulledIndex
 	Puller        upstreamCache
 	Cache         *listing.Cache
-	CacheJobs     CacheJobs // the background downloads of the pull-through cache; may be nil
+	Version       func() memo.Version // of the records, the logs and the trust file
+	CacheJobs     CacheJobs           // the background downloads of the pull-through cache; may be nil
 	Sharer        ownShares
 	Approver      *trustpolicy.Approver
 	PinState      *PinState

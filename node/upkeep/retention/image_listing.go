@@ -11,6 +11,8 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/index"
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/internal/versions"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -219,9 +221,10 @@ func (gc *Collector) Images(ctx context.Context, req api.ImagesRequest) (api.Ima
 		page = slices.DeleteFunc(slices.Clone(page), func(u *storedImage) bool { return u.kind() != req.Kind })
 	}
 	out.Total = len(page)
+	known := gc.disk.releases.At(gc.deps.Version())
 	page = page[min(req.Offset, len(page)):]
 	for _, u := range page[:min(cmp.Or(req.Limit, defaultPageSize), maxPageSize, len(page))] {
-		i := gc.describeImage(ctx, u, inv.cached[u.root])
+		i := gc.describeImage(ctx, u, inv.cached[u.root], known)
 		i.OnlyHere = slices.ContainsFunc(onlyHere, func(r release) bool { return r.digest == u.root })
 		out.Images = append(out.Images, i)
 	}
@@ -242,7 +245,9 @@ func (gc *Collector) CountImages() (int, error) {
 
 // describeImage returns the entry for u in the listing of stored images. It is called only for the images on the
 // requested page.
-func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached []listing.CachedImage) api.ImageHere {
+func (gc *Collector) describeImage(
+	ctx context.Context, u *storedImage, cached []listing.CachedImage, known *releaseTable,
+) api.ImageHere {
 	i := api.ImageHere{
 		Digest: u.root.String(),
 		Size:   u.size,
@@ -259,7 +264,7 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached [
 	}
 	var names []string
 	if ih, err := metainfo.ParseInfohash(u.infohash); err == nil {
-		releases := gc.releasesOf(ctx, u.infohash)
+		releases := slices.Clone(gc.listedReleases(ctx, u.infohash, known))
 		i.Revoked = gc.revokedRelease(releases).Revoked
 		for n, rec := range gc.sortOwnFirst(releases) {
 			name := gc.deps.Catalog.RefOf(rec.Author, rec.Repo, rec.Tag)
@@ -305,6 +310,37 @@ func (gc *Collector) describeImage(ctx context.Context, u *storedImage, cached [
 		i.Ref, i.Names = names[0], names[1:]
 	}
 	return i
+}
+
+type releaseTable = memo.Table[string, []authorlog.Release]
+
+// listedReleases returns an image's releases, from known if possible. To save memory, they have only the fields that a
+// listing needs. The caller must not change them.
+func (gc *Collector) listedReleases(ctx context.Context, infohash string, known *releaseTable) []authorlog.Release {
+	if all, ok := known.Get(infohash); ok {
+		return all
+	}
+	all, err := gc.readReleases(ctx, infohash)
+	if err != nil {
+		gc.log.Debug("cannot read an image's releases", "infohash", infohash, "err", err)
+		return all
+	}
+	for i, r := range all {
+		rec := index.Record{
+			Author:    r.Author,
+			Repo:      strings.Clone(r.Repo), // a substring would keep the whole entry in memory
+			Tag:       strings.Clone(r.Tag),
+			Infohash:  infohash,
+			Platforms: slices.Clone(r.Platforms),
+			Revoked:   r.Revoked,
+		}
+		for n, platform := range rec.Platforms {
+			rec.Platforms[n] = strings.Clone(platform)
+		}
+		all[i] = authorlog.Release{Record: rec, IsCurrent: r.IsCurrent, IsKnown: r.IsKnown}
+	}
+	known.Set(infohash, all)
+	return all
 }
 
 // sortOwnFirst sorts an image's releases for display. Those under whose name the user published or fetched the image

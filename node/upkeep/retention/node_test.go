@@ -19,6 +19,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/ledgertest"
 	"github.com/dockchains/dockchain/node/api"
@@ -115,7 +116,13 @@ func (n *testNode) restart(cfg StorageConfig) {
 	layers := contentstore.NewOverlay("", n.blobs, nil, nil)
 	origins, err := access.LoadOrigins(&n.upstream, false)
 	n.check(err)
+	var changes memo.Counter
+	changing := func() memo.Version { // the fakes do not count their writes
+		changes.Add()
+		return changes.Version()
+	}
 	cached := listing.New(listing.Deps{
+		Version: changing,
 		Records: &n.upstream, Layers: layers, Origins: origins,
 		Content: seeder, Gates: seeder, LocalImages: seeder, IsPinned: state.IsPinned,
 		IsRestricted: func(upstream.Ref) bool { return false },
@@ -134,9 +141,10 @@ func (n *testNode) restart(cfg StorageConfig) {
 	n.check(err)
 	n.openDonor()
 	n.gc = NewCollector(CollectorDeps{
-		Net:   offline.Network{},
-		Swarm: offline.Swarm{},
-		Me:    me, Store: db, Documents: db, Publisher: db, Upstream: &n.upstream, Blobs: n.blobs, Layers: layers,
+		Version: changing,
+		Net:     offline.Network{},
+		Swarm:   offline.Swarm{},
+		Me:      me, Store: db, Documents: db, Publisher: db, Upstream: &n.upstream, Blobs: n.blobs, Layers: layers,
 		LocalRegistry: registry, Clients: registry, Validator: policy, Catalog: cat, Shares: cat,
 		Content: seeder, LocalImages: seeder, Tars: seeder, Seeder: seeder,
 		Inventory: n.inventory, Pulled: mir, Puller: mir, Sharer: mir, Reads: transfers.NewReadLog(time.Now),

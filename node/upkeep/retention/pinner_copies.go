@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
@@ -20,6 +21,14 @@ type copyState struct {
 	// confirmed holds when another node was last seen to have each of the user's releases, by infohash. The time is
 	// zero if that was before this node started.
 	confirmed map[string]time.Time
+
+	tags memo.Value[releasesID, []*release]
+}
+
+// A releasesID identifies a result of [releaseCache.of], whose elements never change.
+type releasesID struct {
+	first *release
+	count int
 }
 
 func (pn *Pinner) loadCopies() error {
@@ -75,12 +84,22 @@ func (pn *Pinner) isCopied(r release) bool {
 
 // ownTags returns the current releases of the user's tags, newest first. It leaves out signatures, which other nodes
 // keep with their subject.
-func (pn *Pinner) ownTags(ctx context.Context) (own []release, _ error) {
+func (pn *Pinner) ownTags(ctx context.Context) ([]release, error) {
 	all, err := pn.releases.of(ctx, pn.deps.Me)
-	for _, h := range tagHistories(all) {
-		if !image.IsBesideTag(h[0].tag) {
-			own = append(own, h[0])
+	if len(all) == 0 {
+		return nil, err
+	}
+	current, err := pn.copies.tags.Get(releasesID{&all[0], len(all)}, func() (current []*release, _ error) {
+		for _, h := range tagHistories(all) {
+			if !image.IsBesideTag(h[0].tag) {
+				current = append(current, &h[0])
+			}
 		}
+		return current, nil
+	})
+	own := make([]release, len(current))
+	for i, r := range current {
+		own[i] = *r
 	}
 	return own, err
 }

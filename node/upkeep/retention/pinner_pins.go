@@ -217,11 +217,15 @@ func (pn *Pinner) listPins(ctx context.Context, wanted []wantedImage) (api.Pins,
 			Missing: sum.missing,
 		})
 	}
+	pins := pn.deps.PinState.Pins.List()
+	if len(pins) == 0 {
+		return all, nil
+	}
 	cached, err := pn.deps.Cache.ByDigest()
 	if err != nil {
 		return api.Pins{}, err
 	}
-	for _, rec := range pn.deps.PinState.Pins.List() {
+	for _, rec := range pins {
 		p := pn.describePin(rec)
 		if copies := cached[rec.Digest]; len(copies) > 0 {
 			isNamed := func(img listing.CachedImage) bool { return slices.Contains(img.Names(), p.Ref) }

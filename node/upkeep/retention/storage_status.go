@@ -8,6 +8,7 @@ import (
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -44,7 +45,8 @@ type diskState struct {
 	lastRun time.Time // when the last collection ended
 	listed  inventoryCache
 
-	revoked revokedCache
+	revoked  revokedCache
+	releases memo.Map[string, []authorlog.Release] // by infohash; see [Collector.listedReleases]
 }
 
 func newDiskState() *diskState { return &diskState{collecting: make(chan struct{}, 1)} }

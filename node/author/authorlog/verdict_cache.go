@@ -15,6 +15,7 @@ import (
 type cachedVerdict struct {
 	ok      bool
 	authors []ledger.AuthorID
+	repo    string    // the repository of the accepted entry; "" if there is none, or if its proof was checked
 	at      time.Time // when the verdict was computed
 }
 
@@ -96,9 +97,20 @@ func (v *VerdictCache) Invalidate() {
 
 // invalidateAuthor drops the cached verdicts that depend on author's log.
 func (v *VerdictCache) invalidateAuthor(author ledger.AuthorID) {
+	v.invalidateIf(func(is cachedVerdict) bool { return slices.Contains(is.authors, author) })
+}
+
+// InvalidateRepo drops the cached verdicts that the revocation of one of repo's tags may have changed. Such a
+// revocation ends no release of another repository.
+func (v *VerdictCache) InvalidateRepo(repo string) {
+	v.invalidateIf(func(is cachedVerdict) bool { return is.repo == repo || is.repo == "" })
+}
+
+// invalidateIf drops the cached verdicts that isStale selects. All images are reviewed, since some may have no verdict.
+func (v *VerdictCache) invalidateIf(isStale func(cachedVerdict) bool) {
 	v.mu.Lock()
 	v.epoch++
-	maps.DeleteFunc(v.known, func(_ metainfo.Infohash, is cachedVerdict) bool { return slices.Contains(is.authors, author) })
+	maps.DeleteFunc(v.known, func(_ metainfo.Infohash, is cachedVerdict) bool { return isStale(is) })
 	v.droppedAll = true
 	v.mu.Unlock()
 	v.notify()

@@ -74,7 +74,7 @@ func (j *Validator) computeVerdict(ctx context.Context, ih metainfo.Infohash) (c
 		return v, err
 	}
 	for _, at := range places {
-		v.ok, err = j.acceptsStored(ctx, at, ih)
+		v.ok, v.repo, err = j.acceptsStored(ctx, at, ih)
 		if errors.Is(err, ledger.ErrNotFound) {
 			continue // the entry belongs to an abandoned history
 		}
@@ -91,24 +91,30 @@ func (j *Validator) computeVerdict(ctx context.Context, ih metainfo.Infohash) (c
 	return v, ctx.Err()
 }
 
-// acceptsStored reports whether [Validator.Verdict] accepts the stored entry at for the image ih.
+// acceptsStored reports whether [Validator.Verdict] accepts the stored entry at for the image ih. repo is as in
+// [cachedVerdict].
 //
 // The entry's signature and its place in the log were verified before it was stored. Proving them again would take
 // most of a keeper's start, so that is done only if witnesses are required or something is wrong with the log.
-func (j *Validator) acceptsStored(ctx context.Context, at store.EntryAt, ih metainfo.Infohash) (bool, error) {
+func (j *Validator) acceptsStored(
+	ctx context.Context, at store.EntryAt, ih metainfo.Infohash,
+) (ok bool, repo string, _ error) {
 	needsProof := j.Rule.Required || j.IsFrozen(at.Author) || j.HasRejectedHead(at.Author) || j.LostEntries(at.Author) != ""
 	if !needsProof {
 		e, revoked, err := ReadEntry(j.deps.Ledger, at)
 		if err == nil {
 			r := ReleaseIn(e)
-			return revoked == "" && r != nil && r.Infohash == ih.String() && j.Blocks.OfEntry(e) == nil, nil
+			if revoked != "" || r == nil || r.Infohash != ih.String() || j.Blocks.OfEntry(e) != nil {
+				return false, "", nil
+			}
+			return true, r.Repo, nil
 		}
 	}
 	p, err := j.deps.Ledger.Prove(ctx, at.Author, at.Index)
 	if err != nil {
-		return false, err
+		return false, "", err
 	}
-	return j.Verdict(ctx, ledger.Claim{Proved: p, Infohash: ih.String()}).Accepted, nil
+	return j.Verdict(ctx, ledger.Claim{Proved: p, Infohash: ih.String()}).Accepted, "", nil
 }
 
 // Invalidate drops all cached verdicts. Call it after any event that may change whether an image can be served.

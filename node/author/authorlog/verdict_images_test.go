@@ -58,6 +58,42 @@ func TestRevokedDigestDropsOnlyItsVerdicts(t *testing.T) {
 	}
 }
 
+func TestRevokedTagDropsOnlyVerdictsOfItsRepository(t *testing.T) {
+	t.Parallel()
+	x, ctx := ofMany(t, 0), t.Context()
+	me, j := x.deps.Me, x.deps.Validator
+	add := func(s ledger.Statement) {
+		_, err := x.deps.Ledger.Append(ctx, me.ID, []ledger.Key{me.Key}, s)
+		must(t, err)
+	}
+	// The second image is in both repositories, so it stays valid until both tags are revoked.
+	releases := []ledger.Release{
+		ledgertest.Release("app", "1", 1), ledgertest.Release("app", "2", 2),
+		ledgertest.Release("db", "2", 2), ledgertest.Release("web", "3", 3),
+	}
+	for _, r := range releases {
+		add(&r)
+	}
+	_, err := x.IndexLog(ctx, me.ID, 0, uint64(len(releases)+1))
+	must(t, err)
+	served := func() (all []bool) {
+		for _, r := range releases {
+			all = append(all, j.MayServe(ctx, infohashOf(t, r)))
+		}
+		return all
+	}
+	served()
+	for i, want := range []string{"[false true true true]", "[false true true true]", "[false false false true]"} {
+		r := releases[i]
+		add(&ledger.Revoke{Repo: r.Repo, Tag: r.Tag})
+		j.Verdicts.InvalidateRepo(r.Repo)
+		_, isCached, _ := j.Verdicts.get(infohashOf(t, releases[3]))
+		if got := fmt.Sprint(served()); got != want || !isCached {
+			t.Errorf("after revoking %s:%s: served %s, want %s; web is cached: %t", r.Repo, r.Tag, got, want, isCached)
+		}
+	}
+}
+
 func infohashOf(t *testing.T, r ledger.Release) metainfo.Infohash {
 	ih, err := metainfo.ParseInfohash(r.Infohash)
 	must(t, err)

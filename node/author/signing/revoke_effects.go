@@ -97,8 +97,19 @@ func (signer *Signer) validAfter(ctx context.Context, v tagRevocation, ref image
 
 // newestEnded returns NAME@DIGEST for the tag's newest image that v leaves no valid release in its repository, or "".
 func (signer *Signer) newestEnded(ctx context.Context, v tagRevocation) (string, error) {
+	// That is usually the latest image, which spares reading the log before its release.
+	first := v.lastValid + 1
+	ended, err := signer.newestEndedSince(ctx, v, max(first, v.latest.Index))
+	if ended != "" || err != nil || v.latest.Index <= first {
+		return ended, err
+	}
+	return signer.newestEndedSince(ctx, v, first)
+}
+
+// newestEndedSince is newestEnded for the releases from the entry first on.
+func (signer *Signer) newestEndedSince(ctx context.Context, v tagRevocation, first uint64) (string, error) {
 	var images []digest.Digest
-	err := signer.deps.Ledger.EntriesOf(ctx, v.latest.Author, v.lastValid+1, func(e *ledger.Entry) error {
+	err := signer.deps.Ledger.EntriesOf(ctx, v.latest.Author, first, func(e *ledger.Entry) error {
 		if r := e.Release; r != nil && r.Repo == v.latest.Repo && r.Tag == v.latest.Tag {
 			images = append(images, r.Image.Digest)
 		}

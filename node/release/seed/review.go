@@ -26,6 +26,10 @@ func (s *Seeder) OnEntries(entries []*ledger.Entry) {
 			s.deps.Validator.InvalidateImage(e.Author, revoke.Digest)
 			continue
 		}
+		if isRevoke && revoke.Tag != "" {
+			s.deps.Validator.Verdicts.InvalidateRepo(revoke.Repo)
+			continue
+		}
 		switch e.Statement.(type) {
 		case *ledger.Attest, *ledger.Endorse, *ledger.Vouch, *ledger.Release:
 			if released != nil {

@@ -75,9 +75,12 @@ func (p *Publisher) indexLayer(
 		index, err = p.deps.Tars.IndexOf(ctx, layer)
 		return index, documents.SignedTar{}, err
 	}
-	// Discard a scan that came from another node. The author signs only what this node has scanned itself.
-	p.deps.Tars.ForgetAdopted(layer)
 	t, err := p.deps.Tars.TarOf(ctx, layer)
+	if err == nil && len(t.Adopted) > 0 {
+		// Discard a scan that came from another node. The author signs only what this node has scanned itself.
+		p.deps.Tars.ForgetAdopted(layer)
+		t, err = p.deps.Tars.TarOf(ctx, layer)
+	}
 	if err != nil {
 		return nil, documents.SignedTar{}, err
 	}

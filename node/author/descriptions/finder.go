@@ -78,6 +78,14 @@ func (f *Finder) Source(r index.Record, part Part) (*ledger.Entry, error) {
 	return e, nil
 }
 
+// MayInheritReadme reports whether the release at this index of author's log comes after a README of its repository. It
+// decodes no entry that was read before. If in doubt, it reports true.
+func (f *Finder) MayInheritReadme(author ledger.AuthorID, at uint64) bool {
+	_, heirs, err := f.summaryOf(author).lookUp(f.ledger, author, anyReadme)
+	_, isHeir := slices.BinarySearch(heirs, at)
+	return isHeir || err != nil
+}
+
 // maxRevoked limits the entries with ended texts that one lookup skips.
 const maxRevoked = 64
 
@@ -171,6 +179,9 @@ type key struct {
 	part Part
 }
 
+// anyReadme is the key of the heirs of READMEs, in all repositories of a log.
+var anyReadme = key{part: Readme}
+
 // keysOf returns the parts that e gives.
 func keysOf(e *ledger.Entry) (keys []key) {
 	if a, ok := e.Statement.(*ledger.Attest); ok {
@@ -238,6 +249,9 @@ func (s *summary) add(e *ledger.Entry) {
 	}
 	if e.Release == nil {
 		return
+	}
+	if len(s.indexes[key{e.Release.Repo, Readme}]) > 0 {
+		s.heirs[anyReadme] = append(s.heirs[anyReadme], e.Index)
 	}
 	for _, k := range []key{{e.Release.Repo, Title}, {e.Release.Repo, Description}} {
 		if len(s.indexes[k]) > 0 && !slices.Contains(given, k) && !image.IsBesideTag(e.Release.Tag) {

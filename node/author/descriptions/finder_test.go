@@ -16,8 +16,8 @@ func release(name string, n int, title, description string) *ledger.Release {
 	return &r
 }
 
-func TestDescribe(t *testing.T) {
-	t.Parallel()
+func newLog(t *testing.T) (*ledger.Ledger, ledger.AuthorID, ledger.Key) {
+	t.Helper()
 	l, key := ledger.New(ledger.NewMem(), "test"), ledgertest.Key(1)
 	author, err := l.Incept(t.Context(), ledger.Inception{
 		Network: "test", Keys: []ledger.PublicKey{key.Public()}, Threshold: 1,
@@ -26,6 +26,43 @@ func TestDescribe(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return l, author, key
+}
+
+func TestMayInheritReadmeAgreesWithSource(t *testing.T) {
+	t.Parallel()
+	l, author, key := newLog(t)
+	f, first := NewFinder(l), release("app:1", 1, "", "")
+	readme := &ledger.Attest{
+		Name: "app:1", Subject: first.Image.Digest, PredicateType: ledger.ReadmePredicate,
+		Content: &ledger.Descriptor{MediaType: "text/markdown", Digest: first.Torrents.Digest, Size: 1},
+	}
+	var heirs []uint64
+	for _, s := range []ledger.Statement{first, readme, release("tool:1", 2, "", ""), release("app:2", 3, "", "")} {
+		p, err := l.Append(t.Context(), author, []ledger.Key{key}, s)
+		if err != nil {
+			t.Fatal(err)
+		}
+		e, _, _ := p.Verify()
+		if e.Release == nil {
+			continue
+		}
+		source, err := f.Source(index.RecordOf(e), Readme)
+		if may := f.MayInheritReadme(author, e.Index); may != (source != nil) || err != nil {
+			t.Errorf("MayInheritReadme(%d) = %t, but Source = %v, %v", e.Index, may, source, err)
+		}
+		if source != nil {
+			heirs = append(heirs, e.Index)
+		}
+	}
+	if len(heirs) != 1 || heirs[0] != 4 {
+		t.Errorf("the heirs are the entries %v, want [4]", heirs)
+	}
+}
+
+func TestDescribe(t *testing.T) {
+	t.Parallel()
+	l, author, key := newLog(t)
 	f, signature := NewFinder(l), "app:sha256-"+strings.Repeat("a", 64)+".sig"
 	var last index.Record
 	for _, step := range []struct {

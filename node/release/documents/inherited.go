@@ -2,12 +2,14 @@ package documents
 
 import (
 	"math"
+	"slices"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/descriptions"
+	"github.com/dockchains/dockchain/node/store"
 )
 
 // A release without a README shows that of an earlier image of its repository. The document is stored and requested
@@ -66,6 +68,9 @@ func (r *Service) releasedInfohash(author ledger.AuthorID, image digest.Digest) 
 
 // inheritedBy returns the READMEs that author's releases of image inherit.
 func (r *Service) inheritedBy(author ledger.AuthorID, image digest.Digest) map[Signed]bool {
+	if !r.mayInherit(author, image) {
+		return nil
+	}
 	all := map[Signed]bool{}
 	for _, rec := range r.deps.Catalog.ReleasesBy(author, image) {
 		s, err := r.readmeOf(rec)
@@ -77,6 +82,15 @@ func (r *Service) inheritedBy(author ledger.AuthorID, image digest.Digest) map[S
 		}
 	}
 	return all
+}
+
+// mayInherit reports whether one of author's releases of image may inherit a README. It reads no release, because
+// collections and keepers ask this of every image.
+func (r *Service) mayInherit(author ledger.AuthorID, image digest.Digest) bool {
+	places, err := r.deps.Store.ReleasesOfDigestBy(image, author)
+	return err != nil || slices.ContainsFunc(places, func(at store.ReleaseAt) bool {
+		return r.deps.Catalog.Descriptions.MayInheritReadme(author, at.Index)
+	})
 }
 
 // heirs returns the local images that inherit a README, by the image that it is attached to.

@@ -132,13 +132,17 @@ func TestImportsStayFew(t *testing.T) {
 		module + "node/api/podcheck", module + "node/api/pushredirect", module + "node/early/mountpaths",
 		module + "node/upstream/hoststoml",
 		"github.com/pelletier/go-toml/", "go.yaml.in/yaml/", "golang.org/x/sys/",
+		// The decoder of UTF-16, which has no tables.
+		"golang.org/x/text/encoding/internal", "golang.org/x/text/encoding/unicode", "golang.org/x/text/runes",
+		"golang.org/x/text/internal/utf8internal", "golang.org/x/text/transform",
 		"google.golang.org/protobuf/encoding/protowire", "google.golang.org/protobuf/internal/",
 	}
 	const format = "{{if not .Standard}}{{.ImportPath}}{{end}}"
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-deps", "-f", format).Output()
 	must(t, err)
 	for path := range strings.FieldsSeq(string(out)) {
-		if !slices.ContainsFunc(allowed, func(prefix string) bool { return strings.HasPrefix(path, prefix) }) {
+		isBelow := func(prefix string) bool { return strings.HasPrefix(path, prefix) }
+		if path != "golang.org/x/text/encoding" && !slices.ContainsFunc(allowed, isBelow) {
 			t.Errorf("the sidecar imports %s", path)
 		}
 	}

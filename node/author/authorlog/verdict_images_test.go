@@ -69,8 +69,9 @@ func TestRevokedTagDropsOnlyVerdictsOfItsRepository(t *testing.T) {
 	// The second image is in both repositories, so it stays valid until both tags are revoked.
 	releases := []ledger.Release{
 		ledgertest.Release("app", "1", 1), ledgertest.Release("app", "2", 2),
-		ledgertest.Release("db", "2", 2), ledgertest.Release("web", "3", 3),
+		ledgertest.Release("app", "2", 2), ledgertest.Release("web", "3", 3),
 	}
+	releases[2].Repo = "db"
 	for _, r := range releases {
 		add(&r)
 	}

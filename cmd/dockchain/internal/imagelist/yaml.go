@@ -23,7 +23,7 @@ var (
 	documentStart = lazyregexp.New(`(?m)^---(\s|$)`)
 	unsupported   = lazyregexp.New(`(?m)^(%YAML .*|\x{FEFF}|[ \t]+$)`)
 	syntaxError   = lazyregexp.New(`(?s)^(?:yaml: )?(?:line (\d+): )?(.*)`)
-	jsonStart     = lazyregexp.New(`^\s*\{\s*["` + typed.CurlyQuotes + `]`)
+	jsonStart     = lazyregexp.New(`^\s*\{\s*["“”„‟]`)
 	unknownAnchor = lazyregexp.New(`unknown anchor '(.*)'`)
 )
 

@@ -188,10 +188,11 @@ func (x *changingNode) listings() (all []any) {
 	var o api.Overview
 	var s api.Status
 	var images api.ImagesHere
-	for path, v := range map[string]any{"overview": &o, "status": &s, "images": &images} {
+	into := map[string]any{"overview": &o, "status": &s, "images": &images}
+	for _, path := range []string{"images", "overview", "status"} { // the first updates the times of the last uses
 		res := httptest.NewRecorder()
 		x.Node.Handler().ServeHTTP(res, httptest.NewRequest(http.MethodGet, "/api/v1/"+path, nil))
-		if err := json.Unmarshal(res.Body.Bytes(), v); err != nil || res.Code != http.StatusOK {
+		if err := json.Unmarshal(res.Body.Bytes(), into[path]); err != nil || res.Code != http.StatusOK {
 			x.t.Fatalf("GET %s: %v: %s", path, err, res.Body)
 		}
 	}

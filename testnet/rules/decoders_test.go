@@ -21,7 +21,6 @@ var trusted = map[string]string{
 	"node/query/imagesearch.Readme":       "finds the release of a name",
 	"node/audit/news.ReadNews":            "marks an item as read",
 	"node/transport.ReadStream":           "hands on to readStream",
-	"cmd/dockchain.readProof":             "reads a file",
 	"node/cache/listing.HandleHolds":      "hands on to decodeHoldsRequest",
 	"node/cache/listing.HandleCached":     "hands on to decodeCachedRequest",
 	"node/cache/copies.HandleCopies":      "hands on to peers.DecodeMessage",

@@ -33,7 +33,7 @@ var socketExceptions = []exception{
 	{"node/upstream/machine/dns.go", `Resolver|Dialer`, "UDP to the name servers of a mounted resolv.conf"},
 	{"p2p/dns.go", `DefaultResolver`, "only on the operating system's stack"},
 	{"p2p/routes.go", `netroute`, "only on the operating system's stack"},
-	{"p2p/addr_hints.go", `InterfaceByName`, "only on the operating system's stack"},
+	{"p2p/addr_hints.go", `net.Interfaces`, "only on the operating system's stack"},
 	{"node/serve/listeners/ranges.go", `InterfaceByName`, "only on the operating system's stack"},
 	{"node/serve/accounts", `unix.Socket`, "netlink, only on the operating system's stack"},
 	{"p2p/tcp.go", `NewTCPTransport`, "replaces its dialler and listener"},

@@ -22,6 +22,7 @@ type revokedCache struct {
 	mu      sync.Mutex
 	all     []api.RevokedImage
 	expires time.Time
+	written uint64 // the number of the data's version before the last build
 	// suspects are the images that had a revoked release, or no known release, when the list was last built. As long as
 	// nothing is revoked and no image is removed, the next build reads only these and the newly stored images.
 	suspects    []*seed.LocalImage
@@ -35,7 +36,8 @@ func (gc *Collector) Revoked(ctx context.Context) ([]api.RevokedImage, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	began := time.Now()
-	if began.Before(l.expires) {
+	written := gc.deps.Version().Number
+	if written == l.written && began.Before(l.expires) {
 		return l.all, nil
 	}
 	revocations := gc.deps.Validator.Revocations()
@@ -62,6 +64,7 @@ func (gc *Collector) Revoked(ctx context.Context) ([]api.RevokedImage, error) {
 	}
 	slices.SortFunc(all, func(a, b api.RevokedImage) int { return cmp.Compare(a.Ref, b.Ref) })
 	all = slices.Compact(all) // an image that was stored during the last call can be both new and a suspect
+	l.written = written
 	l.suspects, l.revocations, l.version = suspects, revocations, version
 	l.all, l.expires = all[:min(len(all), maxRevoked)], time.Now().Add(cacheTTLFactor*time.Since(began))
 	return l.all, nil

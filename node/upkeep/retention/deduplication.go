@@ -152,7 +152,6 @@ func (dd *deduplicator) drop(
 		return err
 	}
 	err := dd.dropper.Drop(ctx, dd.choose(s, duplicates, isBusy), before)
-	dd.gc.disk.listed.invalidate()
 	for _, u := range s.images {
 		// A pinned image needs the node's own copies. But a platform that was pulled after the image was pinned may
 		// have layers that only containerd stores, so copy those back.

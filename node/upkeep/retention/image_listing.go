@@ -55,19 +55,12 @@ type inventory struct {
 }
 
 // inventoryCache caches the list of local images and their disk usage. The longer the list took to build, the longer it
-// is cached. It is rebuilt early if the number of seeded images changes.
+// is cached. It is rebuilt after each write.
 type inventoryCache struct {
 	mu      sync.Mutex
 	value   *inventory
-	held    int // the number of stored releases when value was built
+	written uint64 // the number of the data's version before value was built
 	expires time.Time
-}
-
-// invalidate empties the cache.
-func (l *inventoryCache) invalidate() {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.value = nil
 }
 
 func (gc *Collector) inventory(ctx context.Context) (*inventory, error) {
@@ -75,15 +68,15 @@ func (gc *Collector) inventory(ctx context.Context) (*inventory, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	began := time.Now()
-	held := len(gc.deps.Inventory.All())
-	if l.value != nil && held == l.held && began.Before(l.expires) {
+	written := gc.deps.Version().Number
+	if l.value != nil && written == l.written && began.Before(l.expires) {
 		return l.value, nil
 	}
 	inv, err := gc.newInventory(ctx)
 	if err != nil {
 		return nil, err
 	}
-	l.value, l.held, l.expires = inv, held, time.Now().Add(cacheTTLFactor*time.Since(began))
+	l.value, l.written, l.expires = inv, written, time.Now().Add(cacheTTLFactor*time.Since(began))
 	return inv, nil
 }
 

@@ -71,3 +71,18 @@ func TestMultiPlatformImageCountsOnce(t *testing.T) {
 		})
 	}
 }
+
+// A large node keeps its listing for seconds, but not past a write.
+func TestListingEndsWithWrite(t *testing.T) {
+	t.Parallel()
+	runNode(t, "a pull", StorageConfig{}, func(t *testing.T, n *testNode) {
+		_, err := n.gc.Images(t.Context(), api.ImagesRequest{})
+		n.check(err)
+		n.gc.disk.listed.expires = time.Now().Add(time.Hour) // building it takes no virtual time
+		n.add(upstreamTag)
+
+		list, err := n.gc.Images(t.Context(), api.ImagesRequest{})
+		n.check(err)
+		expect(t, "listed", list.Total, 1)
+	})
+}

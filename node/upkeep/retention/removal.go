@@ -45,7 +45,6 @@ func (gc *Collector) RemoveAll(ctx context.Context, req api.RemoveAllRequest) (i
 // deleteRecords removes the image, but not its files. It unshares and unpins the image first, so that nothing fetches
 // it again meanwhile. text is what the user called the image.
 func (r *removal) deleteRecords(ctx context.Context, text string) error {
-	defer r.gc.disk.listed.invalidate()
 	steps := []func(context.Context) error{r.unshare, r.recordRemoved, r.unpin, r.stopSeeding, r.unpin, r.untag}
 	for _, step := range steps {
 		if err := step(ctx); err != nil {

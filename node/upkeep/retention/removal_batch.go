@@ -174,7 +174,6 @@ func (b *removalBatch) finish(ctx context.Context) {
 			res.describe(b.had, has)
 		}
 	}
-	b.gc.disk.listed.invalidate()
 	for _, res := range b.started {
 		res.err = cmp.Or(res.err, api.SpaceError(err))
 		b.gc.log.Info("image removed", "digest", res.plan.digest, "freed", res.freed, "err", res.err)

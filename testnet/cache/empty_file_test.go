@@ -12,9 +12,11 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/world"
 )
 
-// oras pushes an empty file as a layer without bytes. Its download must end before a command reports success.
+// oras pushes an empty file as a layer without bytes.
+var withEmptyFile = testnet.Image{Blobs: []testnet.Blob{{MediaType: "text/plain", Data: []byte{}}}}
+
+// The download of an empty file must end before a command reports success.
 func TestArtifactWithEmptyFile(t *testing.T) {
-	artifact := testnet.Image{Blobs: []testnet.Blob{{MediaType: "text/plain", Data: []byte{}}}}
 	for name, get := range map[string]func(t *sim.T, c *api.Client, name string) error{
 		"fetch": func(t *sim.T, c *api.Client, name string) error {
 			_, err := c.Fetch(t.Context(), api.FetchRequest{Target: name}, nil)
@@ -29,7 +31,7 @@ func TestArtifactWithEmptyFile(t *testing.T) {
 			sim.Run(t, func(t *sim.T) {
 				w := world.New(t)
 				m := w.Site(1)[0]
-				notes := w.Registry.PushImage("org/notes:1", artifact)
+				notes := w.Registry.PushImage("org/notes:1", withEmptyFile)
 				w.Registry.Delay(100 * time.Millisecond)
 				if err := get(t, m.API(), notes.Name); err != nil {
 					t.Fatal(err)
@@ -40,4 +42,18 @@ func TestArtifactWithEmptyFile(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A client's first pull of a release must not wait for a first byte that does not exist.
+func TestPullOfEmptyFile(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(2)
+		notes := site[0].PublishImage("notes:1", w.Registry.PushImage("org/notes:1", withEmptyFile).Layout)
+		began := time.Now()
+		site[1].Pull(notes.Name).WantImage(notes)
+		if took := time.Since(began); took > 10*time.Second {
+			t.Errorf("the pull took %v of virtual time", took)
+		}
+	})
 }

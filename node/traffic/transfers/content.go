@@ -155,8 +155,11 @@ func (c *partialReader) Unseen() int64 {
 	return 0
 }
 
-// Await blocks until the next byte is readable, the download fails, or ctx ends.
+// Await blocks until the next byte is readable, the download fails, or ctx ends. At the blob's end it returns at once.
 func (c *partialReader) Await(ctx context.Context) error {
+	if c.off >= c.blob.size {
+		return nil
+	}
 	_, err := c.await(ctx)
 	return err
 }

@@ -78,7 +78,7 @@ func (b *removalBatch) add(ctx context.Context, req api.RemoveRequest) (hasRoom 
 // no removal, and the final result.
 func (b *removalBatch) plan(ctx context.Context, req api.RemoveRequest) (*removal, api.RemovedImage, error) {
 	if req.Image == "" {
-		return nil, api.RemovedImage{}, fmt.Errorf("%w: no image is named", api.ErrBadRequest)
+		return nil, api.RemovedImage{}, fmt.Errorf("%w: the name is empty", api.ErrBadRequest)
 	}
 	b.records.expire()
 	c, err := b.records.selectImage(ctx, req.Image)

@@ -164,14 +164,16 @@ func (l transferLab) describe(tag string) string {
 	l.docker.Must("rm", "app")
 	facts += fmt.Sprintln("container:", filesIn(l.t, file))
 	file += ".saved"
-	l.docker.Must("save", "-o", file, name)
+	save, push := []string{"save"}, []string{"push"}
+	if l.isPodman {
+		save = append(save, "--format=oci-archive") // podman 4 writes no zstd layers in Docker's format
+		push = append(push, "--tls-verify=false")
+	}
+	l.docker.Must(append(save, "-o", file, name)...)
 	facts += fmt.Sprintln("saved:", filesIn(l.t, file))
 
 	origin := fixture.NewOrigin(l.t)
-	remote, push := origin.Host+"/org/app:1", []string{"push"}
-	if l.isPodman {
-		push = append(push, "--tls-verify=false")
-	}
+	remote := origin.Host + "/org/app:1"
 	l.docker.Must("tag", name, remote)
 	l.docker.Must(append(push, remote)...)
 	l.docker.Must("rmi", remote)
@@ -211,10 +213,22 @@ func (l transferLab) checkUpdates(mediaType string, seed int) {
 	l.release("new", mediaType, base, repeated, smallTar(t, "new"), repeated)
 	l.release("plain", ocispec.MediaTypeImageLayer, base, repeated)
 
+	// This comes first, because Docker's classic store can keep the layers of an image that it has saved or pushed.
+	l.load("old")
+	l.meter.beforeLoad.Store(new(func() { _, _ = l.docker.Try("rmi", "app:old") }))
+	if _, archives := l.load("new"); archives != 2 {
+		t.Errorf("%s: an update whose base was removed took %d archives, want 2", mediaType, archives)
+	}
+	afterRemoval := l.describe("new")
+	l.docker.Must("rmi", "app:new")
+
 	if moved, archives := l.load("new"); moved > baseBytes+fewBytes || archives != 1 {
 		t.Errorf("%s: the first load moved %d bytes in %d archives, want each layer once", mediaType, moved, archives)
 	}
 	want := l.describe("new")
+	if afterRemoval != want {
+		t.Errorf("%s, after its base was removed:\n%s\nwant\n%s", mediaType, afterRemoval, want)
+	}
 	l.docker.Must("rmi", "app:new")
 	wantSame := func(how string) {
 		t.Helper()
@@ -249,13 +263,6 @@ func (l transferLab) checkUpdates(mediaType string, seed int) {
 	} else {
 		wantSame("beside another compression")
 	}
-
-	l.load("old")
-	l.meter.beforeLoad.Store(new(func() { _, _ = l.docker.Try("rmi", "app:old") }))
-	if _, archives := l.load("new"); archives != 2 {
-		t.Errorf("%s: an update whose base was removed took %d archives, want 2", mediaType, archives)
-	}
-	wantSame("after its base was removed")
 }
 
 func startPodmanService(t *testing.T) (podman tool.Client, socket string) {

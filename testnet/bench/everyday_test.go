@@ -87,7 +87,7 @@ func TestEveryCommandAndRequestHasRowOrReason(t *testing.T) {
 	for _, m := range matches(t, "docs/commands.md", `(?m)^#+ dockchain (.+)$`) {
 		uses = append(uses, m[1])
 	}
-	for _, m := range matches(t, "node/serve/web/page/*.js", "\\bget\\([\"`]([a-z/]+)") {
+	for _, m := range matches(t, "node/serve/web/page/*.js", "[^.\\w]get\\([\"`]([a-z/]+)") {
 		uses = append(uses, "GET "+m[1])
 	}
 	for _, m := range matches(t, "node/serve/web/page/*.js", "\\bask\\(\"([A-Z]+)\", [\"`]([a-z/]+)") {

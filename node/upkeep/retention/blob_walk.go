@@ -45,30 +45,61 @@ func (pn *Pinner) WalkBlobs(root digest.Digest, visit func(d digest.Digest, size
 		if err != nil {
 			return err
 		}
-		doc, err := image.Parse("", b)
-		if err != nil {
-			return nil //nolint:nilerr // a blob that does not parse is a layer or a config, and references nothing
-		}
-		for _, m := range doc.Manifests {
-			if err := walk(m.Digest, m.Size, depth+1); err != nil {
+		refs := pn.referencesIn(d, b)
+		for _, m := range refs.manifests {
+			if err := walk(m.digest, m.size, depth+1); err != nil {
 				return err
 			}
 		}
-		leaf := func(l image.Descriptor) {
-			if !seen[l.Digest] && !image.IsForeign(l.MediaType) {
-				seen[l.Digest] = true
-				visit(l.Digest, l.Size)
+		for _, l := range refs.leaves {
+			if !seen[l.digest] {
+				seen[l.digest] = true
+				visit(l.digest, l.size)
 			}
-		}
-		if doc.Config != nil {
-			leaf(*doc.Config)
-		}
-		for _, l := range doc.Layers {
-			leaf(l)
 		}
 		return nil
 	}
 	return walk(root, 0, 0)
+}
+
+// references are the blobs that a manifest or index lists, without non-distributable layers.
+type references struct{ manifests, leaves []reference }
+
+type reference struct {
+	digest digest.Digest
+	size   int64
+}
+
+// Limits of Pinner.references, which keep it below about 10 MB.
+const maxRememberedManifests, maxRememberedReferences = 2048, 40
+
+// referencesIn returns the references in b, which is the verified content of blob d. A blob that does not parse is a
+// layer or a config, and has none. Parsing is most of a walk's cost, so the result is remembered.
+func (pn *Pinner) referencesIn(d digest.Digest, b []byte) references {
+	refs, ok := pn.references.Get(d)
+	if ok {
+		return refs
+	}
+	doc, err := image.Parse("", b)
+	if err != nil {
+		return refs
+	}
+	for _, m := range doc.Manifests {
+		refs.manifests = append(refs.manifests, reference{m.Digest, m.Size})
+	}
+	leaves := doc.Layers
+	if doc.Config != nil {
+		leaves = append([]image.Descriptor{*doc.Config}, leaves...)
+	}
+	for _, l := range leaves {
+		if !image.IsForeign(l.MediaType) {
+			refs.leaves = append(refs.leaves, reference{l.Digest, l.Size})
+		}
+	}
+	if len(refs.manifests)+len(refs.leaves) <= maxRememberedReferences {
+		pn.references.Set(d, refs)
+	}
+	return refs
 }
 
 var digestPattern = lazyregexp.New(`sha256:[0-9a-f]{64}|sha512:[0-9a-f]{128}`)

@@ -82,6 +82,7 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 			v.push.isEvicted = true // dropEvictedPushes removes and reports it
 			continue
 		}
+		name := c.gc.nameOf(ctx, v)
 		if p.trimmed[v] {
 			evicted[v] = c.trim(v, p)
 		} else {
@@ -91,13 +92,13 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 			continue
 		}
 		if !c.req.DryRun && slices.Contains(replaced, v) {
-			c.gc.log.Warn("evicted a replaced release for lack of space", "ref", v.name, "digest", v.root)
+			c.gc.log.Warn("evicted a replaced release for lack of space", "ref", name, "digest", v.root)
 			pins.recordEviction(set, v.root)
 		}
 		c.res.Images++
 		c.add(api.CollectedItem{
 			Kind:   "image",
-			Name:   v.name,
+			Name:   name,
 			Digest: v.root.String(),
 			Bytes:  p.frees[v],
 			Why:    c.evictionReason(v),

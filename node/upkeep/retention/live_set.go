@@ -33,7 +33,7 @@ type storedImage struct {
 	root     digest.Digest
 	infohash string   // the image's torrent; "" for an upstream image without a release
 	names    []string // upstream names under which it was pulled
-	name     string   // display name
+	name     string   // display name of an upstream image; see Collector.nameOf
 	size     int64
 	files    []digest.Digest
 	reason   string

@@ -85,7 +85,6 @@ func (gc *Collector) markLocalImage(
 	}
 	u.holders, u.counted = gc.deps.PinState.otherHolders(ih)
 	if !s.brief {
-		u.name = gc.imageName(ctx, ih, rec.Root.Digest)
 		if u.isProtected() {
 			u.refused = u.reason == ownImage && gc.isRevoked(ctx, ih)
 		} else {
@@ -168,6 +167,15 @@ func (gc *Collector) isRevoked(ctx context.Context, ih metainfo.Infohash) bool {
 		slices.ContainsFunc(e.Verdict.Reasons, func(r ledger.Reason) bool {
 			return r.Rule == ledger.RuleUnrevoked && !r.OK
 		})
+}
+
+// nameOf returns the display name of u. That of a seeded image takes reading its releases.
+func (gc *Collector) nameOf(ctx context.Context, u *storedImage) string {
+	ih, err := metainfo.ParseInfohash(u.infohash)
+	if err != nil {
+		return u.name
+	}
+	return gc.imageName(ctx, ih, u.root)
 }
 
 // imageName returns the display name of an image.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/listing"
@@ -115,6 +116,8 @@ type Pinner struct {
 	uploads  uploadList
 	damaged  sync.Map // the infohashes of wanted images that have lost files
 
+	references *lru.LRU[digest.Digest, references] // by the digest of a manifest or index
+
 	wantedMu      sync.Mutex         // held during updateWanted, so that an older result never replaces a newer one
 	wantedChanged chan struct{}      // wakes the loop that runs the checks
 	wantedAdded   chan []wantedImage // passes the wanted images of an upload to that loop
@@ -131,6 +134,7 @@ func NewPinner(deps PinnerDeps, log *slog.Logger) (*Pinner, error) {
 			revocations: deps.Revocations,
 			logs:        map[ledger.AuthorID]cachedLog{},
 		},
+		references:    lru.New[digest.Digest, references](maxRememberedManifests),
 		wantedChanged: make(chan struct{}, 1),
 		wantedAdded:   make(chan []wantedImage, maxUncheckedUploads),
 	}

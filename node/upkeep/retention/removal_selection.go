@@ -213,7 +213,7 @@ func (x *snapshot) byThirdPartyName(ref upstream.Ref) (c selection, err error) {
 		}
 	}
 	if c.local, err = x.localByName(c.name); len(c.local) == 0 && err == nil {
-		c.local, err = x.filterLocal(func(rec store.Held) bool { return x.gc.isSharedAs(rec, ref) })
+		c.local, err = x.filterLocal(func(rec store.Held) bool { return x.isSharedAs(rec, ref) })
 	}
 	c.local = newest(c.local)
 	return c, err
@@ -227,12 +227,8 @@ func hasTag(name, tag string) bool {
 
 // isSharedAs reports whether some author shares local image rec as ref, a name in another registry. It is false if an
 // author has published the image as their own release.
-func (gc *Collector) isSharedAs(rec store.Held, ref upstream.Ref) bool {
-	if places, err := gc.deps.Store.ReleasesOf(rec.Infohash); err != nil || len(places) > 0 {
-		return false
-	}
-	sharers, _, err := gc.deps.Shares.Of(rec.Infohash)
-	return err == nil && slices.ContainsFunc(sharers, func(s authorlog.Sharer) bool {
+func (x *snapshot) isSharedAs(rec store.Held, ref upstream.Ref) bool {
+	return slices.ContainsFunc(x.sharersOf(rec.Infohash), func(s authorlog.Sharer) bool {
 		if s.Registry+"/"+s.Repo != ref.Name() {
 			return false
 		}

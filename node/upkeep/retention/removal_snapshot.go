@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upstream"
@@ -18,10 +19,13 @@ type snapshot struct {
 	held               []store.Held
 	pulled             []pulledImage
 	hasHeld, hasPulled bool
-	firstRead          time.Time // zero until something was read
+	sharers            map[string][]authorlog.Sharer // by infohash
+	firstRead          time.Time                     // zero until something was read
 }
 
-func (gc *Collector) newSnapshot() *snapshot { return &snapshot{gc: gc} }
+func (gc *Collector) newSnapshot() *snapshot {
+	return &snapshot{gc: gc, sharers: map[string][]authorlog.Sharer{}}
+}
 
 // snapshotTTL limits how long a snapshot is reused, because pulls and fetches go on adding records.
 const snapshotTTL = time.Second
@@ -29,7 +33,7 @@ const snapshotTTL = time.Second
 // expire drops the records if they are older than snapshotTTL.
 func (x *snapshot) expire() {
 	if time.Since(x.firstRead) >= snapshotTTL {
-		*x = snapshot{gc: x.gc}
+		*x = *x.gc.newSnapshot()
 	}
 }
 
@@ -71,6 +75,21 @@ func (x *snapshot) pulledImages() ([]pulledImage, error) {
 		x.noteRead()
 	}
 	return x.pulled, nil
+}
+
+// sharersOf returns who shares a seeded image. It returns none for a release, and if the records are unreadable.
+func (x *snapshot) sharersOf(infohash string) []authorlog.Sharer {
+	all, ok := x.sharers[infohash]
+	if ok {
+		return all
+	}
+	if places, err := x.gc.deps.Store.ReleasesOf(infohash); err == nil && len(places) == 0 {
+		if found, _, err := x.gc.deps.Shares.Of(infohash); err == nil {
+			all = found
+		}
+	}
+	x.sharers[infohash] = all
+	return all
 }
 
 // forget drops the records and tags that r has deleted.

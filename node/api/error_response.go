@@ -21,8 +21,9 @@ func Advice(err error) (exit int, hint string, ok bool) {
 	return p.Exit, p.Hint, ok
 }
 
-// Error is an error that came over the wire. It unwraps to the sentinel of its
-// code; a rejection unwraps to a *RejectedError with the verdict.
+// Error is a failure as a node reports it.
+//
+// It unwraps to the sentinel of its code, and a rejection to a [RejectedError] with the verdict.
 type Error struct {
 	Code    string          `json:"code"`
 	Message string          `json:"message"`

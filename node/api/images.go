@@ -141,7 +141,7 @@ type RemoveAllRequest struct {
 type RemoveResult struct {
 	// Image is what was removed. With an error, it has the names that would have gone, if they are known.
 	Image RemovedImage `json:"image,omitzero"`
-	Error *Error       `json:"error,omitempty"`
+	Error *Error       `json:"error,omitempty"` // why this removal failed
 }
 
 // RemoveAllResponseBody is the answer to a [RemoveAllRequest].

@@ -56,7 +56,8 @@ func TestLogsHaveNoReadahead(t *testing.T) {
 	}
 	write(0, 1)
 	first := randomLogs(t, dir)
-	if slices.Sort(first); len(first) != 2 || !strings.HasSuffix(first[0], ".vlog") || !strings.HasSuffix(first[1], ".mem") {
+	slices.Sort(first)
+	if len(first) != 2 || !strings.HasSuffix(first[0], ".vlog") || !strings.HasSuffix(first[1], ".mem") {
 		t.Fatalf("without read-ahead: %q, want the value log and the write-ahead log", first)
 	}
 

@@ -140,13 +140,13 @@
 // or migrate. A node's CPU time leaves out its start, and the command that talks to it. The replay uses the ledger that
 // the benchmark was built with. docker-registry has only the repository that the rounds use.
 //
-// everyday: the figures are the CPU time of the command, the node and Docker's daemons, until they pause. They leave out
-// the peer that sends an image, and the client of the page's requests. The machine has four bridges and twenty veth
-// interfaces. Half of a node's images are cached, and half are its releases; each has two layers of 2 kB. A round of the
-// rows command/…, page/… and containers/… reports the least of three tries, so the node's caches are warm. The rows move/…
-// run once, on a new node with 10 images. Their image has Go's tools and their sources in one layer, and its update
-// adds 1 MB of random bytes. Docker has the containerd store, and pulls from the same node. skopeo keeps the digests.
-// The row tiny-push counts the bytes in /proc/PID/io, after the node has received 1,000 pushes.
+// everyday: the figures are the CPU time of the command, the node and Docker's daemons, until they pause. They leave
+// out the peer that sends an image, and the client of the page's requests. The machine has four bridges and twenty veth
+// interfaces. Half of a node's images are cached, and half are its releases; each has two layers of 2 kB. A round of
+// the rows command/…, page/… and containers/… reports the least of three tries, so the node's caches are warm. The rows
+// move/… run once, on a new node with 10 images. Their image has Go's tools and their sources in one layer, and its
+// update adds 1 MB of random bytes. Docker has the containerd store, and pulls from the same node. skopeo keeps the
+// digests. The row tiny-push counts the bytes in /proc/PID/io, after the node has received 1,000 pushes.
 //
 // join: network namespaces hold twelve nodes of BitTorrent's DHT, and six nodes that know each other only through it.
 // The new node has its default flags. The baseline is six nodes of kubo (https://github.com/ipfs/kubo), and a seventh

@@ -23,7 +23,7 @@ func Advice(err error) (exit int, hint string, ok bool) {
 
 // Error is a failure as a node reports it.
 //
-// It unwraps to the sentinel of its code, and a rejection to a [RejectedError] with the verdict.
+// It unwraps to the sentinel of its code, and a rejection to a RejectedError with the verdict.
 type Error struct {
 	Code    string          `json:"code"`
 	Message string          `json:"message"`

@@ -61,6 +61,7 @@ func (n *Network) buildImageFeatures() (err error) {
 	})
 	n.News, err = news.New(n.cfg.News, n.newsSources(), news.Deps{
 		Me:           n.Me.ID,
+		Version:      n.dataVersion,
 		Store:        n.Store.Storage(),
 		Index:        n.Index,
 		Clock:        n.Clock,

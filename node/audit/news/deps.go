@@ -9,6 +9,7 @@ import (
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/clock"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/release/seed"
@@ -25,6 +26,7 @@ import (
 type Deps struct {
 	Me        ledger.AuthorID
 	Store     kv.Bucket
+	Version   func() memo.Version // of the records, the logs and the stored images
 	Index     *index.Index
 	Clock     clock.Source
 	Pause     peers.Pause

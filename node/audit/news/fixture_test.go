@@ -16,6 +16,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/kv"
+	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/audit/forward"
@@ -41,6 +42,7 @@ type fixture struct {
 
 	cfg        Config
 	store      kv.Mem
+	writes     memo.Counter
 	alice      fakeLog
 	registry   fakeRegistry
 	site       fakeSite
@@ -82,6 +84,7 @@ func (f *fixture) start() {
 	}, Deps{
 		Me:           "me",
 		Store:        &f.store,
+		Version:      f.writes.Version,
 		Pause:        func() bool { return f.paused },
 		Net:          &f.site,
 		Upstream:     &f.registry,

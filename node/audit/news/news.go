@@ -82,6 +82,7 @@ type News struct {
 	scanMu  iolock.Lock // serializes scans and guards the fields below
 	found   map[seed.Repo]finding
 	expires time.Time // when the cached notifications may be recomputed
+	written uint64    // the number of the data's version before the last scan
 	scanned bool
 
 	mu      sync.Mutex
@@ -189,12 +190,15 @@ func (n *News) remainingTTL() time.Duration {
 	return time.Until(n.expires)
 }
 
-// scan recomputes the notifications about local images, unless the cached ones are still fresh.
+// scan recomputes the notifications about local images, unless the cached ones are recent and nothing was written
+// since.
 func (n *News) scan(ctx context.Context) error {
 	n.scanMu.Lock()
 	defer n.scanMu.Unlock()
 	began := time.Now()
-	if n.isOff() || (n.scanned && began.Before(n.expires)) {
+	written := n.deps.Version().Number
+	isFresh := n.scanned && written == n.written && began.Before(n.expires)
+	if n.isOff() || isFresh {
 		return nil
 	}
 	stale := n.watched.drainStale()
@@ -211,6 +215,7 @@ func (n *News) scan(ctx context.Context) error {
 		return err
 	}
 	some := n.state.report(now, n.deps.Clock.Now())
+	n.written = written
 	n.scanned, n.expires = true, time.Now().Add(cacheTTLFactor*time.Since(began))
 	n.mu.Lock()
 	defer n.mu.Unlock()

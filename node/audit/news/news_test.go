@@ -226,3 +226,17 @@ func TestEndpoints(t *testing.T) {
 		})
 	}
 }
+
+// A large node reuses its scan for seconds, but not past a write.
+func TestScanEndsWithWrite(t *testing.T) {
+	t.Parallel()
+	runCase(t, "a pin", func(_ *testing.T, f *fixture) {
+		old := f.alice.release("a:1")
+		f.alice.apply("a:2")
+		f.start()
+		f.news.expires = time.Now().Add(time.Hour) // a scan takes no virtual time
+		f.pin(old)
+		f.writes.Add()
+		f.wantLines("newer: alice/a")
+	})
+}

@@ -171,22 +171,16 @@ func (gc *Collector) isRevoked(ctx context.Context, ih metainfo.Infohash) bool {
 
 // nameOf returns the display name of u. That of a seeded image takes reading its releases.
 func (gc *Collector) nameOf(ctx context.Context, u *storedImage) string {
-	ih, err := metainfo.ParseInfohash(u.infohash)
-	if err != nil {
+	if u.infohash == "" {
 		return u.name
 	}
-	return gc.imageName(ctx, ih, u.root)
-}
-
-// imageName returns the display name of an image.
-func (gc *Collector) imageName(ctx context.Context, ih metainfo.Infohash, root digest.Digest) string {
-	if all := gc.releasesOf(ctx, ih.String()); len(all) > 0 {
+	if all := gc.releasesOf(ctx, u.infohash); len(all) > 0 {
 		return gc.deps.Catalog.RefOf(all[0].Author, all[0].Repo, all[0].Tag)
 	}
-	if all, _, err := gc.deps.Shares.Of(ih.String()); err == nil && len(all) > 0 {
+	if all, _, err := gc.deps.Shares.Of(u.infohash); err == nil && len(all) > 0 {
 		return all[0].Name()
 	}
-	return root.String()
+	return u.root.String()
 }
 
 // markUpstreamImages adds the images pulled from other registries to s, the set of files in use.

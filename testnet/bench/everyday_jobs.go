@@ -108,7 +108,7 @@ var commandJobs = []job{
 	commandJob("transfer", "--yes me/new$N --to $FRIEND").between(
 		"dockchain publish oci:$NEW --as me/new$N:1 --yes", "dockchain rm --yes me/new$N:1"),
 	commandJob("accept", "--yes $FRIEND/new$N").between(
-		friendRelease+"; friend transfer --yes me/new$N --to $(dockchain author show -o name); sleep 1", ""),
+		friendRelease+"; friend transfer --yes me/new$N --to $(dockchain author show -o name); caught_up", ""),
 	commandJob("network create", "n$N").between("", leaveNetwork),
 	commandJob("network invite", "bob --network n$N").between(createNetwork, leaveNetwork),
 	commandJob("network rm", "bob --network n$N").between(

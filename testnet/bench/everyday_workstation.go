@@ -31,6 +31,11 @@ type workstation struct {
 const prelude = `set -eo pipefail
 friend() { dockchain --home "$FRIEND_HOME" "$@"; }
 known() { for _ in {1..100}; do dockchain show "$1" && return; sleep 0.1; done; false; }
+caught_up() {
+	for _ in {1..100}; do
+		[ "$(dockchain ledger log "$FRIEND" | wc -l)" = "$(friend ledger log me | wc -l)" ] && return; sleep 0.1
+	done; false
+}
 copy() { skopeo --insecure-policy copy --preserve-digests --src-tls-verify=false --dest-tls-verify=false "$@"; }
 push() { copy "oci:$1" "docker://$REGISTRY/$2"; }
 page() {

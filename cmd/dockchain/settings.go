@@ -1,7 +1,8 @@
 package main
 
 // settings declares the settings of a node, bound to the fields of o. The help and the manual list them in this order,
-// with the most commonly needed first. Keys of the configuration file that have no flag are in [fileConfig].
+// with the most commonly needed first. One [define] gives a setting its flag, its variable and its key in the
+// configuration file. Keys of the configuration file that have no flag are in [fileConfig].
 func (o *runOptions) settings() []settingGroup {
 	c := &o.node
 	q, limits := &c.Quota, &c.Bandwidth.Limits

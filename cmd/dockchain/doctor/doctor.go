@@ -23,8 +23,7 @@ const (
 
 // Line is one result of a check.
 type Line struct {
-	// the checked item works, but needs attention
-	Check string `json:"check"`
+	Check string `json:"check"` // the name of the check
 	State string `json:"state"`
 	Text  string `json:"text"`
 	Cause string `json:"cause,omitempty"`

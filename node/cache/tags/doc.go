@@ -1,4 +1,4 @@
-// Package tags resolves the tags of upstream registries. It classifies the registry's response once (classify.go),
+// Package tags resolves the tags of upstream registries. It classifies the registry's response once (outcome.go),
 // remembers the newest answer for each tag (memory.go), and lets decideTag choose what a pull gets. An answer is
 // an image, a deletion or a refusal. A request that a pull no longer waits for continues, for the next pull.
 //

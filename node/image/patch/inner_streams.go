@@ -24,13 +24,18 @@ type innerStream struct {
 	hash          uint64
 }
 
-// A container is a format with a stream in it. streamAt returns where that begins, if the mark at p is a real one.
-type container struct {
+// A streamFormat is a file format with a deflate stream in it. streamAt returns where that begins, if the mark at p is a
+// real one.
+type streamFormat struct {
 	mark     string
 	streamAt func(tar []byte, p int) (start int, ok bool)
 }
 
-var containers = []container{{"PK\x03\x04", zipEntryAt}, {gzipMagic, gzipFileAt}, {"\x78\x01", elfSectionAt}}
+var streamFormats = []streamFormat{
+	{"PK\x03\x04", zipEntryAt}, // also jars and wheels
+	{gzipMagic, gzipFileAt},
+	{"\x78\x01", elfSectionAt}, // compressed debug sections
+}
 
 // zipEntryAt reads a local file header (PKWARE's APPNOTE, section 4.3.7).
 func zipEntryAt(tar []byte, p int) (start int, ok bool) {
@@ -64,7 +69,7 @@ func elfSectionAt(tar []byte, p int) (start int, ok bool) {
 // likelyStreams returns where streams seem to begin in tar, in ascending order.
 func (j *job) likelyStreams(tar []byte) (starts []int, _ error) {
 	for from := 0; from < len(tar) && len(starts) < maxInnerStreams; from += chunkSize {
-		for _, c := range containers {
+		for _, c := range streamFormats {
 			chunk := tar[:min(from+chunkSize+len(c.mark)-1, len(tar))]
 			for p := from; ; p++ {
 				distance := bytes.Index(chunk[p:], []byte(c.mark))

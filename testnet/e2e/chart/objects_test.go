@@ -34,6 +34,7 @@ type object struct {
 	Data     map[string]string
 	Spec     struct {
 		Groups   any
+		MinReady int `yaml:"minReadySeconds"`
 		Selector map[string]any
 		Template struct {
 			Metadata metadata
@@ -76,6 +77,9 @@ type container struct {
 	Readiness struct {
 		Get struct{ Host, Port, Path string } `yaml:"httpGet"`
 	} `yaml:"readinessProbe"`
+	Startup struct {
+		Delay int `yaml:"initialDelaySeconds"`
+	} `yaml:"startupProbe"`
 }
 
 type volume struct {

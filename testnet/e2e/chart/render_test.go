@@ -172,6 +172,15 @@ func TestTextStaysText(t *testing.T) {
 	}
 }
 
+// Kubernetes can lose the timer of minReadySeconds while a machine has two pods of a DaemonSet.
+func TestGuardWaitsWithProbe(t *testing.T) {
+	t.Parallel()
+	guard := parse(t, newRenderer(t).run(t, "--set=strict=true"))["DaemonSet/dockchain-guard"].Spec
+	if delay := guard.Template.Spec.Containers[0].Startup.Delay; guard.MinReady != 0 || delay == 0 {
+		t.Errorf("minReadySeconds is %d and the probe's delay %d, want only the delay", guard.MinReady, delay)
+	}
+}
+
 func TestRestarts(t *testing.T) {
 	t.Parallel()
 	render := append(newRenderer(t), allValues, "--set=invitation=old")

@@ -13,7 +13,6 @@ spec:
   selector:
     matchLabels:
       app: dockchain-guard
-  minReadySeconds: 5
   updateStrategy:
     rollingUpdate: {maxSurge: 100%, maxUnavailable: 0} # the old pod stays until the new image has run
   template:
@@ -31,6 +30,14 @@ spec:
             - --job=guard
             - {{ print "--image=" .Values.image | toJson }}
             {{- include "dockchain.hostsArgs" . | nindent 12 }}
+          # The guard counts once it has run for five seconds. Together with maxSurge, minReadySeconds can stall a
+          # rollout, because Kubernetes then depends on a single timer.
+          startupProbe:
+            exec: {command: [/dockchain-sidecar, --help]}
+            initialDelaySeconds: 5
+            periodSeconds: 2
+            timeoutSeconds: 10
+            failureThreshold: 30
           volumeMounts:
             {{- include "dockchain.hostsMounts" . | nindent 12 }}
       volumes:

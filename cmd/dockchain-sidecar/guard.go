@@ -69,7 +69,7 @@ func (g guard) run(ctx context.Context) error {
 		if err == nil {
 			next = current
 		}
-		if err == nil && next != applied && (next.none || next.takesLock) {
+		if err == nil && next != applied {
 			g.withoutSidecar(func() {
 				if err = g.handOver(next); err == nil {
 					applied = next
@@ -80,7 +80,7 @@ func (g guard) run(ctx context.Context) error {
 			g.log.Warn("will retry", "err", err)
 		}
 		isDone := stopping && (err == nil || time.Since(wanted) > shutdownTimeout)
-		isNeeded := next.takesLock && (isAlone || next.image != g.image)
+		isNeeded := next.image != "" && (isAlone || next.image != g.image)
 		if isDone && (!isNeeded || !isOnlyHolder(lock)) {
 			return nil
 		}

@@ -17,7 +17,7 @@ import (
 // The DaemonSet changes every minute. The guard gets SIGTERM after 30 seconds, unless it is kept.
 func TestGuard(t *testing.T) {
 	t.Parallel()
-	pod := func(image string) successor { return successor{image: image, needsPull: true, takesLock: true} }
+	pod := func(image string) successor { return successor{image: image, needsPull: true} }
 	own, typo, right, none := pod("own"), pod("typo"), pod("right"), successor{none: true}
 	for name, c := range map[string]struct {
 		sets    []successor // the zero value makes the API server fail
@@ -32,7 +32,6 @@ func TestGuard(t *testing.T) {
 		"replaced":                {[]successor{right}, guardsLock, false, []successor{right}, 0},
 		"deleted during a typo":   {[]successor{typo, {}, none}, "", false, []successor{typo, none}, 2},
 		"deleted without sidecar": {[]successor{own, none}, "", false, []successor{own, none}, 1},
-		"back to an old release":  {[]successor{{image: "old", needsPull: true}}, "", false, nil, 0},
 		"API server is not there": {[]successor{{}}, "", false, nil, 1},
 	} {
 		synctest.Test(t, func(t *testing.T) {

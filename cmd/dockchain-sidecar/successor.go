@@ -22,7 +22,6 @@ type successor struct {
 	none      bool
 	image     string
 	needsPull bool // the chart's value prepulled is off
-	takesLock bool // a guard cannot see a sidecar that takes no lock
 }
 
 // successor returns the pod that a DaemonSet, named as NAMESPACE/NAME, would start now.
@@ -33,7 +32,7 @@ func (a apiServer) successor(ctx context.Context, daemonSet string) (successor, 
 	}
 	for _, c := range containers {
 		if c.has("--strict") {
-			return successor{image: c.Image, needsPull: c.has("--image="), takesLock: c.has("--locks=")}, nil
+			return successor{image: c.Image, needsPull: c.has("--image=")}, nil
 		}
 	}
 	return successor{none: err == nil}, err

@@ -44,7 +44,7 @@ func TestRefusalOfUnreadyServer(t *testing.T) {
 	}
 }
 
-var samePod = successor{image: "own", takesLock: true}
+var samePod = successor{image: "own"}
 
 // isRestored reports whether a machine's files are restored within ten minutes. Its sidecar and its guard get SIGTERM
 // at the given seconds, and api answers for each second.

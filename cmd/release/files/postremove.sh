@@ -15,7 +15,14 @@ if [ -n "$(ls -A $data/author 2>/dev/null)" ]; then
 	mkdir -p $backups
 	chmod 700 $backups
 	kept=$(mktemp -d "$backups/$(date +%Y-%m-%d)-XXXXXX")
-	cp -R $data/author "$kept/"
+	cp -RL $data/author "$kept/"
+	# Each further network has an author of its own.
+	for keys in $data/networks/*/author; do
+		[ -d "$keys" ] || continue
+		network=${keys%/author}
+		mkdir -p "$kept/networks/${network##*/}"
+		cp -RL "$keys" "$kept/networks/${network##*/}/"
+	done
 	chmod -R u=rwX,go= "$kept"
 	echo "dockchain: the author's keys are in $kept, where only root can read them; without them, nobody can sign as that author"
 fi

@@ -86,7 +86,9 @@ func TestService(t *testing.T) {
 	}
 	m.says("alice", "dockchain show me/one:2", "one:2")
 
+	m.as("root", "dockchain network create acme")
 	m.typed(purge)
+	m.says("root", "ls /var/backups/dockchain/*/networks/acme/author", "signing.key")
 	m.says("root", "stat -c '%a %U' /var/backups/dockchain /var/backups/dockchain/*/author/*.key | sort -u", "600 root\n700 root")
 	if left := m.as("root", "find / -xdev -name '*dockchain*' ! -path '/var/backups/*' ! -path '/home/*' ! -path '/root/*'; getent passwd dockchain; getent group dockchain; true"); left != "" {
 		t.Errorf("purging left\n%s", left)

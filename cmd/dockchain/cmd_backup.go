@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -40,6 +41,9 @@ you.
 The backup includes the images that may exist nowhere else: your releases, pushed, imported and
 kept images, and pins that their registry no longer has. --images adds the cache, and
 --images=false leaves out all layers.
+
+Each further network of the node gets a file of its own beside FILE, such as
+dockchain.network-acme.age. --network backs up only one.
 
 The command asks for the passphrase, or reads it from --passphrase-file or from
 DOCKCHAIN_PASSPHRASE. FILE appears when it is complete; - is standard output. If the node is a
@@ -87,44 +91,93 @@ func runBackup(cmd *cobra.Command, g *global, o *backupOptions, file string) err
 		return err
 	}
 	g.ui.startSpinner("writing the backup")
-	var s backup.Summary
-	var size int64
 	g.mayActAsOwner = true
-	var lost *health.LostBlobs
-	images := o.selectedImages(cmd)
-	seal := func(w io.Writer) error { // the owner of the data may have no access to file
-		err := g.withData(ctx, func(c *api.Client) (err error) {
-			defer g.warnSecondaryNetworks(ctx, c)
-			s, size, err = encryptBackup(ctx, c, w, passphrase, images)
-			lost = s.Lost
-			if err == nil && !s.Images && !stdout && pathExists(file) { // the previous backup may have images
-				lost, err = lostBlobsOf(ctx, c)
-			}
-			return err
-		})
-		if err != nil || !o.force || stdout {
-			return err
-		}
-		return g.keepEarlierBackup(ctx, file, passphrase, s, lost)
-	}
+	job := backupJob{g, passphrase, o.selectedImages(cmd), o.force}
 	if stdout {
-		err = seal(cmd.OutOrStdout())
-	} else {
-		err = writeAtomic(file, o.force, seal)
+		return job.writeStream(ctx, cmd.OutOrStdout())
 	}
+	return job.writeFiles(ctx, file)
+}
+
+// A backupJob writes the backups of one command.
+type backupJob struct {
+	g          *global
+	passphrase string
+	images     api.BackupImages
+	force      bool
+}
+
+// writeStream writes the backup of one network to w.
+func (j backupJob) writeStream(ctx context.Context, w io.Writer) error {
+	b, err := j.seal(ctx, w, j.g.network, false)
 	if err != nil {
 		return fmt.Errorf("writing a backup: %w", err)
 	}
-	if stdout {
-		g.ui.note("dockchain: wrote %s; nobody can open the backup without the passphrase", units.Bytes(size))
-	} else if err := g.ui.print(backupView(backupResult{file, size, s})); err != nil {
+	j.g.ui.note("dockchain: wrote %s; nobody can open the backup without the passphrase", units.Bytes(b.Size))
+	if err := j.g.checkBackupComplete(b.Summary, j.images, j.g.network); err != nil || len(b.further) == 0 {
 		return err
 	}
-	return g.checkBackupComplete(s, images)
+	return &nameError{fmt.Errorf("%w: the backup lacks the networks %s", errPartial, strings.Join(b.further, ", ")),
+		"name a file, or back up each network, also the first, with --network NAME"}
+}
+
+// writeFiles writes the backup to file, and those of the further networks beside it.
+func (j backupJob) writeFiles(ctx context.Context, file string) error {
+	b, err := j.writeFile(ctx, file, j.g.network)
+	if err != nil {
+		return fmt.Errorf("writing a backup: %w", err)
+	}
+	problems := []error{j.g.checkBackupComplete(b.Summary, j.images, j.g.network)}
+	extension := filepath.Ext(file)
+	for _, name := range b.further {
+		further, err := j.writeFile(ctx, strings.TrimSuffix(file, extension)+".network-"+name+extension, name)
+		if err != nil {
+			problems = append(problems, fmt.Errorf("%w: writing the backup of the network %s: %v", errPartial, name, err))
+			continue
+		}
+		b.Networks = append(b.Networks, further)
+		problems = append(problems, j.g.checkBackupComplete(further.Summary, j.images, name))
+	}
+	if err := j.g.ui.print(backupView(b)); err != nil {
+		return err
+	}
+	return errors.Join(problems...)
+}
+
+// writeFile writes the backup of one network to file. It keeps the previous one if that may have lost data.
+func (j backupJob) writeFile(ctx context.Context, file, network string) (b backupResult, _ error) {
+	err := writeAtomic(file, j.force, func(w io.Writer) (err error) { // the owner of the data may have no access to file
+		if b, err = j.seal(ctx, w, network, pathExists(file)); err != nil || !j.force {
+			return err
+		}
+		return j.g.keepEarlierBackup(ctx, file, j.passphrase, b.Summary, b.lost)
+	})
+	b.File = file
+	return b, err
+}
+
+// seal writes the encrypted backup of one network to w. If network is "", that is the first, and the result names the
+// further ones.
+func (j backupJob) seal(ctx context.Context, w io.Writer, network string, replaces bool) (b backupResult, _ error) {
+	err := j.g.withData(ctx, func(c *api.Client) (err error) {
+		if network == "" {
+			if b.further, err = furtherNetworks(ctx, c); err != nil {
+				return err
+			}
+		}
+		c = c.In(network)
+		b.Summary, b.Size, err = encryptBackup(ctx, c, w, j.passphrase, j.images)
+		b.lost = b.Lost
+		if err == nil && !b.Images && replaces { // the previous backup may have images
+			b.lost, err = lostBlobsOf(ctx, c)
+		}
+		return err
+	})
+	return b, err
 }
 
 // checkBackupComplete returns an error that wraps errPartial if the backup s lacks some of the requested images.
-func (g *global) checkBackupComplete(s backup.Summary, images api.BackupImages) error {
+func (g *global) checkBackupComplete(s backup.Summary, images api.BackupImages, network string) error {
 	if images != api.NoImages && !s.Images { // a node at revision.Oldest includes them only with --images
 		return &nameError{fmt.Errorf("%w: the backup has no images, because %v", errPartial, errOlderNode),
 			"restart the node and repeat the command, or add --images"}
@@ -135,7 +188,7 @@ func (g *global) checkBackupComplete(s backup.Summary, images api.BackupImages) 
 	}
 	if s.Lost != nil {
 		return &nameError{fmt.Errorf("%w: the backup lacks %s: %s",
-			errPartial, plural(s.Lost.Count, "damaged or missing file"), s.Lost.Names()), lostBlobsFix(g.home, g.network)}
+			errPartial, plural(s.Lost.Count, "damaged or missing file"), s.Lost.Names()), lostBlobsFix(g.home, network)}
 	}
 	if s.Damaged > 0 {
 		return fmt.Errorf("%w: the backup lacks %s", errPartial, plural(s.Damaged, "damaged file"))
@@ -143,18 +196,18 @@ func (g *global) checkBackupComplete(s backup.Summary, images api.BackupImages) 
 	return nil
 }
 
-// warnSecondaryNetworks warns that a backup made without --network covers only the node's first network. It prints the
-// backup command for each other network.
-func (g *global) warnSecondaryNetworks(ctx context.Context, c *api.Client) {
+// furtherNetworks returns the names of the node's networks, except the first.
+func furtherNetworks(ctx context.Context, c *api.Client) (names []string, _ error) {
 	all, err := c.Networks(ctx)
 	if err != nil {
-		g.warn("cannot check whether the node has networks that are not in this backup: %v", err)
+		return nil, fmt.Errorf("listing the node's networks: %w", err)
 	}
 	for _, n := range all {
-		if !n.First && g.network == "" {
-			g.ui.note("The network %s is not in this backup. To back it up: %s", n.Name, g.commandLine("backup --network "+n.Name+" FILE"))
+		if !n.First {
+			names = append(names, n.Name)
 		}
 	}
+	return names, nil
 }
 
 // scryptWorkFactor is the scrypt cost for backup passphrases. Only tests lower it.
@@ -235,10 +288,19 @@ type backupResult struct {
 	File string `json:"file"`
 	Size int64  `json:"size"` // file size in bytes
 	backup.Summary
+	// Networks are the backups of the node's further networks.
+	Networks []backupResult `json:"networks,omitempty"`
+
+	further []string          // the names of the further networks
+	lost    *health.LostBlobs // what only the previous backup may have
 }
 
 func backupView(b backupResult) view {
 	v := view{value: b, names: []string{b.File}, rows: append([][]string{{"file", b.File + ", " + units.Bytes(b.Size)}}, backupRows(b.Summary)...)}
+	for _, n := range b.Networks {
+		v.names = append(v.names, n.File)
+		v.rows = append(v.rows, []string{"network " + n.Network, n.File + ", " + units.Bytes(n.Size)})
+	}
 	v.lines = append(v.lines, "Keep the passphrase: without it nobody opens the file.")
 	return v
 }

@@ -161,10 +161,10 @@ func TestBackupWithoutNode(t *testing.T) {
 func TestBackupOfOlderNodeIsPartial(t *testing.T) {
 	t.Parallel()
 	var g global
-	if err := g.checkBackupComplete(backup.Summary{}, api.KeptImages); !errors.Is(err, errPartial) {
+	if err := g.checkBackupComplete(backup.Summary{}, api.KeptImages, ""); !errors.Is(err, errPartial) {
 		t.Errorf("a backup that lacks the requested images gives %v, want %v", err, errPartial)
 	}
-	if err := g.checkBackupComplete(backup.Summary{}, api.NoImages); err != nil {
+	if err := g.checkBackupComplete(backup.Summary{}, api.NoImages, ""); err != nil {
 		t.Errorf("a backup with --images=false gives %v, want no error", err)
 	}
 }

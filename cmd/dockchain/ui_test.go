@@ -91,7 +91,7 @@ func goldenViews(u *ui) map[string]view {
 		Total: backup.Total{Contents: store.Contents{Logs: 3, Entries: 40, Names: 1, Pins: 2, Records: 400}, Files: 12, Bytes: 124_000_000},
 	}
 	return map[string]view{
-		"backup":  backupView(backupResult{"/mnt/dockchain.age", 124_500_000, kept}),
+		"backup":  backupView(backupResult{File: "/mnt/dockchain.age", Size: 124_500_000, Summary: kept}),
 		"restore": restoredView(u, restoreResult{"/srv/dockchain", "/srv/dockchain/config.toml", true, kept}),
 		"limits":  limitsView(u, limits),
 		"status-watch": activityView(u, api.Activity{

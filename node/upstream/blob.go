@@ -36,6 +36,20 @@ func (c *Client) Blob(ctx context.Context, ref Ref, d digest.Digest, from, to in
 	return c.openBody(ctx, res, from, to, release)
 }
 
+// HasBlob asks with a HEAD request whether ref's repository has the blob d. Like [Client.Head], it returns no error for
+// an error status.
+func (c *Client) HasBlob(ctx context.Context, ref Ref, d digest.Digest) (bool, error) {
+	res, err := c.do(ctx, http.MethodHead, ref, "blobs", d.String(), http.Header{})
+	if _, isStatus := errors.AsType[*response.Error](err); isStatus {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	discard(res)
+	return true, nil
+}
+
 // acquireSlots waits until Config.PerHost and Config.InAll allow another download. Callers get their turns in order.
 func (c *Client) acquireSlots(ctx context.Context, ref Ref) (release func(), err error) {
 	r, err := c.routeOf(ref)

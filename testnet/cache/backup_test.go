@@ -114,6 +114,11 @@ func TestBackupHasPinsThatTheRegistryLacks(t *testing.T) {
 				return strings.Contains(req.URL.Path, "/manifests/sha256:")
 			})
 		}, true},
+		{"layer collected", func(r *world.Registry, _ *world.Image) func() {
+			return r.Refuse("layers", http.StatusNotFound, func(req *http.Request) bool {
+				return strings.Contains(req.URL.Path, "/blobs/")
+			})
+		}, true},
 		{"failing", func(r *world.Registry, _ *world.Image) func() { return r.Fail(http.StatusBadGateway) }, true},
 		{"silent", func(r *world.Registry, _ *world.Image) func() { return r.Silence() }, true},
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -17,10 +18,10 @@ const (
 	headTimeout      = 10 * time.Second
 )
 
-// A manifestResolver asks a registry for a digest, with a request that counts as no pull. [upstream.Client] implements
-// it.
-type manifestResolver interface {
+// A registryChecker asks a registry what it has, with requests that count as no pull. [upstream.Client] implements it.
+type registryChecker interface {
 	Head(context.Context, upstream.Ref) (digest.Digest, error)
+	HasBlob(context.Context, upstream.Ref, digest.Digest) (bool, error)
 }
 
 // A PinSet holds pins by the digests of their images.
@@ -32,12 +33,12 @@ func (gc *Collector) pinsExcept(except PinSet) []pinRecord {
 
 // ReplaceablePins returns the pinned images that their registries confirm to have now, except imported ones. A
 // registry that fails to answer is asked no further, so an outage delays the result only once.
-func (gc *Collector) ReplaceablePins(ctx context.Context, registries manifestResolver) PinSet {
+func (gc *Collector) ReplaceablePins(ctx context.Context, registries registryChecker) PinSet {
 	byHost := map[string][]upstreamPin{}
 	for _, rec := range gc.deps.PinState.Pins.List() {
 		name, err := upstream.ParseRef(rec.Name)
 		if err == nil && rec.Infohash == "" && !gc.deps.Puller.IsImported(ctx, name, rec.Digest) {
-			byHost[name.Host] = append(byHost[name.Host], upstreamPin{name, rec.Digest, gc.pinnedManifests(ctx, rec)})
+			byHost[name.Host] = append(byHost[name.Host], gc.upstreamPin(ctx, name, rec))
 		}
 	}
 	var mu sync.Mutex // guards replaceable
@@ -49,7 +50,10 @@ func (gc *Collector) ReplaceablePins(ctx context.Context, registries manifestRes
 			g.SetLimit(maxParallelHeads)
 			for _, p := range pins {
 				g.Go(func() error {
-					ok, err := p.isIn(ctx, registries)
+					ok, err := p.hasManifestsIn(ctx, registries)
+					if ok {
+						ok, err = p.hasLayersIn(ctx, registries)
+					}
 					mu.Lock()
 					defer mu.Unlock()
 					replaceable[p.root] = ok
@@ -68,12 +72,29 @@ type upstreamPin struct {
 	name      upstream.Ref
 	root      digest.Digest
 	platforms []digest.Digest // the pinned manifests, if root is an index
+	layers    []digest.Digest // with the configs
 }
 
-// isIn reports whether the registry has p. A moved tag leaves its image in place. A deleted one does not count, because
-// the registry may remove its image with the next garbage collection. Cleanups of untagged manifests can also delete
-// the platforms of a tagged index.
-func (p upstreamPin) isIn(ctx context.Context, r manifestResolver) (bool, error) {
+func (gc *Collector) upstreamPin(ctx context.Context, name upstream.Ref, rec pinRecord) upstreamPin {
+	p := upstreamPin{name: name, root: rec.Digest, platforms: gc.pinnedManifests(ctx, rec)}
+	for _, d := range append([]digest.Digest{p.root}, p.platforms...) {
+		manifest, err := gc.deps.Pinner.deps.Content.ReadBlob(d, image.MaxManifest)
+		if err != nil {
+			continue // no backup could have its layers
+		}
+		for _, leaf := range gc.deps.Pinner.referencesIn(d, manifest).leaves {
+			p.layers = append(p.layers, leaf.digest)
+		}
+	}
+	slices.Sort(p.layers)
+	p.layers = slices.Compact(p.layers)
+	return p
+}
+
+// hasManifestsIn reports whether the registry has p's manifests. A moved tag leaves its image in place. A deleted one
+// does not count, because the registry may remove its image with the next garbage collection. Cleanups of untagged
+// manifests can also delete the platforms of a tagged index.
+func (p upstreamPin) hasManifestsIn(ctx context.Context, r registryChecker) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, headTimeout)
 	defer cancel()
 	current, err := r.Head(ctx, p.name)
@@ -86,6 +107,19 @@ func (p upstreamPin) isIn(ctx context.Context, r manifestResolver) (bool, error)
 		}
 		got, err := r.Head(ctx, upstream.Ref{Host: p.name.Host, Repo: p.name.Repo, Digest: want})
 		if got != want {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+// hasLayersIn reports whether the registry has p's layers. Its garbage collection can delete those of an intact manifest.
+func (p upstreamPin) hasLayersIn(ctx context.Context, r registryChecker) (bool, error) {
+	for _, d := range p.layers {
+		ctx, cancel := context.WithTimeout(ctx, headTimeout)
+		has, err := r.HasBlob(ctx, p.name, d)
+		cancel()
+		if !has {
 			return false, err
 		}
 	}

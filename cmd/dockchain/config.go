@@ -141,9 +141,10 @@ func (g *global) applySettings(cmd *cobra.Command) error {
 	return nil
 }
 
-// readConfig reads the configuration file. The default file may be missing. If it cannot be read, for example because
-// HOME belongs to another user, readConfig warns once and ignores it. named is true if the user chose the file with
-// --config.
+// readConfig reads the configuration file. named is true if the user chose the file with --config.
+//
+// The default file may be missing. If it is unknown whether it exists, for example because HOME belongs to another
+// user, readConfig warns once and goes on. A file that exists must be readable, because it may name a private network.
 func (g *global) readConfig(named bool) (fileConfig, error) {
 	var c fileConfig
 	path := g.config
@@ -157,7 +158,7 @@ func (g *global) readConfig(named bool) (fileConfig, error) {
 	path = g.expandPath(path)
 	text, _, err := readConfigFile(path)
 	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
-		if named {
+		if info, statErr := os.Stat(path); named || (statErr == nil && !info.IsDir()) {
 			return c, fmt.Errorf("reading the configuration: %w", err)
 		}
 		if !errors.Is(err, fs.ErrNotExist) && g.configSkipped == nil {

@@ -2,6 +2,8 @@ package main
 
 import (
 	"encoding/json"
+	"net"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -39,6 +41,26 @@ func TestUnreadableConfiguration(t *testing.T) {
 				t.Errorf("DOCKCHAIN_CONFIG: no error: %s", stderr)
 			}
 		})
+	}
+}
+
+// An existing file may have default_network, so no command goes on without it.
+func TestExistingConfigurationMustBeReadable(t *testing.T) {
+	t.Parallel()
+	dir, err := os.MkdirTemp("", "") // a socket needs a short path
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	writeFile(t, filepath.Join(dir, "dockchain", "trust.toml"), "")
+	socket, err := net.Listen("unix", filepath.Join(dir, "dockchain", "config.toml")) // not even root can open it
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer socket.Close()
+	code, _, stderr := executeIn(t.Context(), map[string]string{"XDG_CONFIG_HOME": dir}, "version")
+	if code == 0 || !strings.Contains(stderr, "config.toml") {
+		t.Errorf("exit code %d, want an error that names the file: %s", code, stderr)
 	}
 }
 

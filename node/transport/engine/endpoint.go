@@ -231,7 +231,11 @@ func (p Place) Open(ctx context.Context) (*Engine, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w at %s: %w", ErrNoEngine, p, err)
 	}
-	return connect(ctx, " at "+p.String(), opts...)
+	e, err := connect(ctx, " at "+p.String(), opts...)
+	if err != nil && p.Context != "" {
+		return nil, contextError{err}
+	}
+	return e, err
 }
 
 // Dialer returns a function that connects to the Engine at p. The connections carry plain HTTP; TLS and ssh are

@@ -83,9 +83,18 @@ func connect(ctx context.Context, at string, opts ...client.Opt) (_ *Engine, err
 	return &Engine{api: api, fallback: &transport.Fallback{}}, nil
 }
 
+// A contextError is the failure to reach the Engine of a docker context.
+type contextError struct{ error }
+
+func (e contextError) Unwrap() error { return e.error }
+
 // IsDown reports whether err, from [Open] or [Place.Open], leaves open that there is an Engine with images. Only a
-// missing socket or an unknown host shows that there is none.
+// missing socket or an unknown host shows that there is none, unless a context names it. Docker Desktop and rootless
+// Docker install a context, and remove their socket when they stop.
 func IsDown(err error) bool {
+	if _, ok := errors.AsType[contextError](err); ok {
+		return true
+	}
 	if lookup, ok := errors.AsType[*net.DNSError](err); ok {
 		return lookup.IsTimeout // many resolvers answer an unknown name without dots with SERVFAIL
 	}

@@ -55,6 +55,17 @@ func TestIsDown(t *testing.T) {
 	}
 }
 
+func TestStoppedContextIsDown(t *testing.T) {
+	desktop, err := At("unix://" + filepath.Join(t.TempDir(), "removed.sock"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	desktop.Context = "desktop-linux"
+	if _, err := desktop.Open(t.Context()); !IsDown(err) || !errors.Is(err, ErrNoEngine) {
+		t.Errorf("Open = %v, want an Engine that is down", err)
+	}
+}
+
 func TestLoadResult(t *testing.T) {
 	t.Parallel()
 	for answer, want := range map[string]string{

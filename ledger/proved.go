@@ -155,6 +155,15 @@ func (p *Proved) Verify() (*Entry, Checkpoint, error) {
 	return v.entry, c, nil
 }
 
+// VoidReason returns an explanation if p shows a recovery that has voided its entry, and otherwise "". p must have been
+// verified.
+func (p *Proved) VoidReason() string {
+	if v, err := p.verifySigned(); err == nil && v.log.isVoid(p.Index) {
+		return reasonVoid
+	}
+	return ""
+}
+
 // FollowKeys verifies inception, the first entry of a log, and events, the later entries that change the author's
 // keys, in order and without gaps. It returns the decoded first entry and the resulting keys. It does not check
 // inclusion proofs; use CheckInclusion for that.

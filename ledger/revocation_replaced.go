@@ -16,7 +16,7 @@ func (l *Ledger) IsRevokedItself(e *Entry) (bool, error) {
 		c.ignoresOtherTags = true
 		return c.reason()
 	})
-	return why != "" || l.faultReason(e) != "", err
+	return why != "" || l.FaultReason(e) != "", err
 }
 
 // replacedReason returns an explanation if the release r was replaced, and its image was then revoked under another

@@ -16,7 +16,7 @@ func (l *Ledger) TextsEnded(e *Entry) (why string, _ error) {
 	if err != nil {
 		return "", fmt.Errorf("looking up entry %d of %s: %w", e.Index, e.Author, err)
 	}
-	return cmp.Or(l.faultReason(e), why), nil
+	return cmp.Or(l.FaultReason(e), why), nil
 }
 
 // withoutTag returns a copy of the release e that no withdrawal of a tag covers.

@@ -31,7 +31,7 @@ func (l *Ledger) standing(e *Entry) (Standing, error) {
 		return Standing{}, fmt.Errorf("%w: it is not a release", ErrBadEntry)
 	}
 	why, known, err := l.revokedReason(e)
-	s := Standing{Known: known, Revoked: cmp.Or(l.faultReason(e), why)}
+	s := Standing{Known: known, Revoked: cmp.Or(l.FaultReason(e), why)}
 	if err != nil || e.Share != nil {
 		return s, err
 	}
@@ -47,9 +47,9 @@ func (l *Ledger) standing(e *Entry) (Standing, error) {
 	return s, err
 }
 
-// faultReason returns why e is invalid if its author has provably misbehaved, such as by forking the log, and e is
+// FaultReason returns why e is invalid if its author has provably misbehaved, such as by forking the log, and e is
 // beyond the part of the log that stays valid. Otherwise it returns "".
-func (l *Ledger) faultReason(e *Entry) string {
+func (l *Ledger) FaultReason(e *Entry) string {
 	f, err := l.Fault(e.Author)
 	if err != nil || e.Index < f.Common {
 		return ""

@@ -115,6 +115,9 @@ func CheckProof(proof []byte) (CheckedProof, error) {
 	if err != nil {
 		return CheckedProof{}, err
 	}
+	if proved, ok := p.(*ledger.Proved); ok && proved.VoidReason() != "" {
+		return CheckedProof{}, fmt.Errorf("%w: %s", ledger.ErrRevoked, proved.VoidReason())
+	}
 	return checkedProof(kindOf(isLatest(text)), e, c)
 }
 

@@ -132,11 +132,22 @@ func (r *Reader) ProveRelease(ctx context.Context, text string) (api.LedgerProof
 		return api.LedgerProof{}, err
 	}
 	if t.Magnet == nil && t.Ref.Digest == "" {
+		if _, err := r.deps.Ledger.Fault(t.Author); err == nil {
+			return api.LedgerProof{}, fmt.Errorf("%w, so no release is provably the latest; name its digest", ledger.ErrFrozen)
+		}
 		p, err := r.deps.Ledger.ProveLatest(ctx, t.Author, t.Ref.Repo, t.Ref.Tag)
 		if err == nil {
 			e, _, err := p.Verify()
 			if err != nil {
 				return api.LedgerProof{}, err
+			}
+			// The proof shows only the author's state, which lacks the founder's withdrawals and the newest notices.
+			revoked, err := r.deps.Ledger.Stands(e)
+			if err != nil {
+				return api.LedgerProof{}, err
+			}
+			if revoked != "" {
+				return api.LedgerProof{}, fmt.Errorf("%w: %s", ledger.ErrRevoked, revoked)
 			}
 			return r.proofOf(e, api.ProofLatest, p.Encode()), nil
 		}
@@ -163,6 +174,10 @@ func (r *Reader) ProveRelease(ctx context.Context, text string) (api.LedgerProof
 	e, _, err := p.Verify()
 	if err != nil {
 		return api.LedgerProof{}, err
+	}
+	// A revoked release was still hers, which an auditor may need to prove. These entries never counted.
+	if why := cmp.Or(p.VoidReason(), r.deps.Ledger.FaultReason(e)); why != "" {
+		return api.LedgerProof{}, fmt.Errorf("%w: %s", ledger.ErrRevoked, why)
 	}
 	return r.proofOf(e, api.ProofEntry, p.Encode()), nil
 }

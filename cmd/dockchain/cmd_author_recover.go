@@ -158,9 +158,7 @@ func (g *global) movedTagLines(all []api.MovedTag) (lines []string) {
 			"  if that release was yours, publish it again"+explanation+":",
 			"  dockchain publish "+source+" --as "+t.Ref+g.networkArgs())
 		if t.WasRevoked {
-			lines = append(lines,
-				"  the earlier image was revoked, and this tag may make it valid again; to revoke it for good:",
-				"  dockchain revoke "+t.To+g.networkArgs())
+			lines = append(lines, "  the earlier release was revoked, so pulls of this tag fail until you publish it again")
 		}
 	}
 	return lines

@@ -153,7 +153,7 @@ type MovedTag struct {
 	// OtherHistory is set if the lost release is not in this node's log.
 	OtherHistory bool `json:"other_history,omitempty"`
 	Local        bool `json:"local,omitempty"` // the image that the tag loses is on this node
-	// WasRevoked is set if the release that the tag returns to is revoked. As the current one, it may be valid again.
+	// WasRevoked is set if the release that the tag returns to is revoked. The recovery does not make it valid.
 	WasRevoked bool `json:"was_revoked,omitempty"`
 }
 

@@ -100,7 +100,9 @@ func (signer *Signer) planRecovery(ctx context.Context, req api.RecoverRequest) 
 		err = signer.eachForeignRestriction(offer)
 	}
 	if err == nil {
-		out.MovedBack, err = signer.movedTags(ctx, from)
+		var revocations []ledger.Statement
+		out.MovedBack, revocations, err = signer.movedTags(ctx, from)
+		plan.signAgain = append(plan.signAgain, revocations...)
 	}
 	if err != nil || req.SignAgain == nil {
 		return out, plan, err

@@ -16,8 +16,11 @@ import (
 )
 
 // movedTags returns the tags that change their image if the entries from voidFrom on, and all other histories, no
-// longer count.
-func (signer *Signer) movedTags(ctx context.Context, voidFrom uint64) (moved []api.MovedTag, _ error) {
+// longer count. A replaced release ends when its image is revoked under another tag, but a current one does not. So
+// movedTags also returns the revocations that keep such releases invalid once their tags return to them.
+func (signer *Signer) movedTags(
+	ctx context.Context, voidFrom uint64,
+) (moved []api.MovedTag, revocations []ledger.Statement, _ error) {
 	l, me := signer.deps.Ledger, signer.deps.Me.ID
 	var logged []*ledger.Entry
 	logErr := l.EntriesOf(ctx, me, 0, func(e *ledger.Entry) error {
@@ -31,22 +34,32 @@ func (signer *Signer) movedTags(ctx context.Context, voidFrom uint64) (moved []a
 	foreign, foreignErr := l.Restrictions(me)
 	held, err := signer.deps.Store.AllHeld()
 	if err := errors.Join(logErr, foreignErr, err); err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	foreign = slices.DeleteFunc(foreign, func(e *ledger.Entry) bool { return e.Release == nil || notices.IsLogged(l, e) })
 	slices.SortFunc(foreign, func(a, b *ledger.Entry) int { return cmp.Compare(a.Index, b.Index) })
 
-	after := lastByTag(entriesBefore(logged, voidFrom))
+	after, isHandled := lastByTag(entriesBefore(logged, voidFrom)), map[string]bool{}
 	for i, before := range []map[string]*ledger.Entry{lastByTag(logged), lastByTag(foreign)} {
 		for _, name := range slices.Sorted(maps.Keys(before)) {
 			from, to := before[name].Release.Image.Digest, after[name]
 			if to == nil || to.Release.Image.Digest == from {
 				continue
 			}
-			revoked, err := l.Stands(to)
-			if err != nil {
-				return nil, err
+			revoked, standsErr := l.Stands(to)
+			isRevokedItself, err := l.IsRevokedItself(to)
+			if err := errors.Join(standsErr, err); err != nil {
+				return nil, nil, err
 			}
+			if revoked != "" && !isRevokedItself && !isHandled[name] {
+				revocations = append(revocations, &ledger.Revoke{
+					Repo:      to.Release.Repo,
+					Tag:       to.Release.Tag,
+					LastValid: to.Index - 1,
+					Reason:    "the same image was revoked under another tag",
+				})
+			}
+			isHandled[name] = true
 			moved = append(moved, api.MovedTag{
 				Ref:          authorlog.SelfAuthor + "/" + name,
 				From:         from.String(),
@@ -57,7 +70,7 @@ func (signer *Signer) movedTags(ctx context.Context, voidFrom uint64) (moved []a
 			})
 		}
 	}
-	return moved, nil
+	return moved, revocations, nil
 }
 
 func entriesBefore(sorted []*ledger.Entry, index uint64) []*ledger.Entry {

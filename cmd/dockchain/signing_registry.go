@@ -38,8 +38,10 @@ func (r registryKeeper) isChanging() bool {
 
 // isUrgent reports whether the command must sign although the registry fails.
 func (s signing) isUrgent() bool {
-	return s.cmd.revokes || s.cmd.changesKeys || (s.cmd.claimsName && s.has("end"))
+	return s.cmd.revokes || s.cmd.changesKeys || s.endsClaim()
 }
+
+func (s signing) endsClaim() bool { return s.cmd.claimsName && s.has("end") }
 
 // prepareRegistry imports the entries that only a registry has. Unless the command is urgent, it also completes an
 // earlier upload, and fails if it cannot.
@@ -49,8 +51,18 @@ func (g *global) prepareRegistry(ctx context.Context, c *api.Client) error {
 		return nil
 	}
 	answers, err := s.readRegistries(ctx, c)
-	if err != nil || r.namespace == "" {
+	if err != nil {
 		return err
+	}
+	if err := answers[r.named].err; err != nil && r.named != r.namespace && !s.isUrgent() {
+		return &nameError{
+			fmt.Errorf("nothing was signed, because your former keeper may have newer entries: %v", err),
+			"try again later. If it is gone for good, run dockchain author claim " + r.named +
+				" --end on the machine that has signed last",
+		}
+	}
+	if r.namespace == "" {
+		return nil
 	}
 	if err := requireRevision(ctx, c, revision.RegistryKeeper); err != nil {
 		return err
@@ -63,6 +75,9 @@ func (g *global) prepareRegistry(ctx context.Context, c *api.Client) error {
 	case s.isUrgent(), s.cmd.claimsName && (!r.isClaimed || errors.Is(err, api.ErrUnproven)): // it pushes her proof
 		return nil
 	case !r.isClaimed:
+		if author, _ := c.Author(ctx, "me"); author.Frozen != "" { // the freeze may have voided her claim
+			return fmt.Errorf("%w: %s", api.ErrOwnFrozen, author.Frozen)
+		}
 		return r.unclaimedError()
 	case errors.Is(err, api.ErrUnproven):
 		return &nameError{err, "if the namespace is yours, run dockchain author claim " + r.namespace}
@@ -87,7 +102,7 @@ type registryAnswer struct {
 }
 
 // readRegistries has the node import the logs of the command's registry, and of the one that the log names. An import
-// may name a further one, to which another machine has moved. A former keeper may be gone, so its error stops nothing.
+// may name a further one, to which another machine has moved.
 func (s *signing) readRegistries(ctx context.Context, c *api.Client) (map[string]registryAnswer, error) {
 	r, answers := &s.registry, map[string]registryAnswer{}
 	isUnread := func(namespace string) bool {
@@ -200,15 +215,19 @@ func (g *global) finishRegistry(ctx context.Context, c *api.Client, again api.Mi
 	if r.isSkipped || r.namespace+r.named == "" {
 		return false, nil
 	}
-	wasNamed := r.named == r.namespace // the command may have ended the claim, which readers must learn too
+	former := r.named
 	err := r.readClaims(ctx, c)
+	if err == nil && g.signing.endsClaim() && r.named != former {
+		g.announceEnd(ctx, c, former)
+		return true, nil
+	}
 	if err == nil {
 		err = g.applyKeeperChoice(ctx, c)
 	}
 	switch {
 	case err == nil && r.namespace == "":
 		return false, nil
-	case err == nil && !r.isClaimed && !wasNamed:
+	case err == nil && !r.isClaimed && former != r.namespace:
 		g.warn("%s", r.unclaimedError())
 		return false, nil
 	case err == nil && !r.isClaimed:

@@ -23,9 +23,11 @@ const (
 	keeperWait, keeperTimeout = 5 * time.Second, 2 * time.Minute
 	// keeperTTL is how long a keeper's answer is good enough for pulls.
 	keeperTTL = time.Minute
-	// keeperPollInterval keeps a verdict younger than recentLookup. A failed poll is repeated after keeperRetry.
-	keeperPollInterval, keeperRetry = recentLookup - 2*keeperTTL, 5 * time.Minute
-	maxKeeperRequests               = 64
+	// keeperPollInterval is just under an hour, which keeps a verdict younger than recentLookup.
+	keeperPollInterval = recentLookup - 2*keeperTTL
+	// keeperRetry is the pause after a failed poll.
+	keeperRetry       = 5 * time.Minute
+	maxKeeperRequests = 64
 )
 
 // ImportKept takes what is new in a log from a registry, with the checks of a peer's. It returns the log's extras.
@@ -97,11 +99,14 @@ func (syncer *Syncer) AskKeeper(ctx context.Context, t Target) {
 		return
 	}
 	_ = syncer.FetchFromLink(ctx, t) // the verdict says how old the stored log is
-	syncer.askKeeper(t.Author, keeperTTL)(ctx)
+	syncer.AskKeeperIfStale(ctx, t.Author)
 }
 
-// AskKeeperSoon updates author's log from her keeper in the background, at most once a minute.
-func (syncer *Syncer) AskKeeperSoon(author ledger.AuthorID) { syncer.askKeeper(author, keeperTTL) }
+// AskKeeperIfStale updates author's log from her keeper, if that is a registry whose last answer is over a minute old.
+// It waits for at most five seconds.
+func (syncer *Syncer) AskKeeperIfStale(ctx context.Context, author ledger.AuthorID) {
+	syncer.askKeeper(author, keeperTTL)(ctx)
+}
 
 // askKeeper starts a request to author's keeper, unless one is running, or has begun within maxAge.
 func (syncer *Syncer) askKeeper(author ledger.AuthorID, maxAge time.Duration) (wait func(context.Context)) {

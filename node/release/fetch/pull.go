@@ -50,10 +50,10 @@ func (f *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest) (
 	if err != nil {
 		return transfers.Pulled{}, err
 	}
-	defer f.deps.Syncer.AskKeeperSoon(t.Author) // a cached pull does not wait for it
 	repo := authorlog.RepoName(t)
 	o := f.TrackPull(req, repo)
 	endPhase := f.deps.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
+	f.deps.Syncer.AskKeeperIfStale(ctx, t.Author)
 	root, err := f.pullLatest(ctx, req, t, o)
 	endPhase()
 	got := transfers.Pulled{Root: root}

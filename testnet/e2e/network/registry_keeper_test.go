@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -176,6 +177,44 @@ func TestRegistryKeeperLosesItsRole(t *testing.T) {
 
 	l.alice.types("dockchain author claim "+keeperNamespace+" --end", 0, "no longer your keeper")
 	l.user().types("dockchain fetch --timeout 3s '"+second+"'", 10)
+}
+
+func TestRegistryKeeperIsAskedBeforeCachedPull(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newKeeperLab(t)
+	l.alice.types("dockchain config set keeper docker://"+keeperNamespace, 0)
+	one, two := fixture.TinyImage(16951).Lay(t), fixture.TinyImage(16952).Lay(t)
+	bob := l.user()
+	bob.fetch(l.alice.publishKept(one, "latest"), one, nil)
+	bob.types("dockchain verify "+l.id+"/app:latest", 0)
+	asked := time.Now()
+	l.alice.publishKept(two, "latest")
+	time.Sleep(time.Minute - time.Since(asked)) // so long is an answer good enough
+	bob.pull(l.id+"/app", "latest", two)
+}
+
+// A machine that is behind would fork the log if it moved on without reading the former keeper.
+func TestRegistryKeeperIsReadBeforeItEnds(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	l := newKeeperLab(t)
+	l.alice.types("dockchain config set keeper docker://"+keeperNamespace, 0)
+	link := l.alice.publishKept(fixture.TinyImage(16941).Lay(t), "1")
+	behind := l.copyOf(l.alice)
+	l.alice.publishKept(fixture.TinyImage(16942).Lay(t), "2")
+
+	behind.types("dockchain config set keeper none", 0)
+	l.registry.schedule(failing, 0, 1<<30, nil)
+	behind.types(publishLine(fixture.TinyImage(16943).Lay(t), "3"), 1, "nothing was signed", keeperNamespace+" --end")
+	l.registry.heal()
+	behind.types("dockchain author claim "+keeperNamespace+" --end", 0, "no longer your keeper")
+	behind.types("dockchain ledger log me", 0, "app:2")
+	l.user().types("dockchain fetch --timeout 3s '"+link+"'", 10)
 }
 
 // Old links and a machine that is behind both follow her log to its next keeper.

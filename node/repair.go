@@ -63,8 +63,11 @@ func repairNetwork(cfg Config, acceptDoubts bool, log *slog.Logger) (r RepairRep
 	if err := healing.In(cfg.Home, log).GuardCopiedKeeper(); err != nil {
 		return r, err
 	}
-	wasEmpty := healing.In(cfg.Home, log).CheckMounted() != nil
+	wasUnmounted := healing.In(cfg.Home, log).CheckMounted() != nil
 	if err := store.Repair(cfg.DBDir(), log); err != nil {
+		return r, err
+	}
+	if err := healing.In(cfg.Home, log).RequireDatabase(false); err != nil { // opening it makes it the required one
 		return r, err
 	}
 	lost, err := loss.Read(cfg.DBDir())
@@ -84,7 +87,7 @@ func repairNetwork(cfg Config, acceptDoubts bool, log *slog.Logger) (r RepairRep
 		}
 		return healing.In(cfg.Home, log).AcceptDoubts()
 	})
-	r.Repaired = wasEmpty || lost.Stage == loss.Found
+	r.Repaired = wasUnmounted || lost.Stage == loss.Found
 	return r, err
 }
 

@@ -1,7 +1,10 @@
 package healing
 
 import (
+	"bytes"
+	"crypto/rand"
 	"errors"
+	"os"
 	"slices"
 
 	"github.com/dockchains/dockchain/internal/durable"
@@ -11,29 +14,54 @@ import (
 	"github.com/dockchains/dockchain/node/store/damage"
 )
 
-// databaseRequiredFile is an empty file. It exists while the node is more than a cache.
-const databaseRequiredFile = "db.required"
+// While the node is more than a cache, these two files have the same random text.
+const databaseRequiredFile, databaseIDFile = "db.required", "db/records/id"
 
-// CheckMounted returns an error if the database's folder is empty, like a mount point without its disk, although the
-// node was more than a cache. It changes nothing, and needs no lock.
+// CheckMounted returns an error if the node was more than a cache, and its database's folder is now empty, like a mount
+// point without its disk, or has another database. It changes nothing, and needs no lock.
 func (d Dir) CheckMounted() error {
 	for _, name := range []string{"db", "db/records"} {
 		if d.has(name) && !d.hasFiles(name) && d.wasMoreThanCache() {
 			return d.emptyFolderError(name, "To go on without the records, run "+d.command("repair"))
 		}
 	}
-	return nil
+	if len(d.read(databaseRequiredFile)) == 0 || !d.has("db/records") || d.isRequiredDatabase() {
+		return nil
+	}
+	return &damage.Error{
+		Path:  d.path("db"),
+		Cause: errors.New("it is not the database that the node used last, so a disk may have been mounted over that one"),
+		Fix: "nothing was deleted. To save the newest pushes and pins, unmount that disk, and copy them from the node. " +
+			"To go on with this database, run " + d.command("repair"),
+	}
 }
 
-// RequireDatabase records whether the node is more than a cache, for [Dir.CheckMounted].
+// RequireDatabase records whether the node is more than a cache, and so needs its present database, for
+// [Dir.CheckMounted].
 func (d Dir) RequireDatabase(isRequired bool) error {
 	switch {
-	case d.has(databaseRequiredFile) == isRequired:
+	case !isRequired && d.has(databaseRequiredFile):
+		return d.remove(databaseRequiredFile)
+	case !isRequired, d.isRequiredDatabase():
 		return nil
-	case isRequired:
-		return durable.Write(d.path(databaseRequiredFile), nil, 0o600)
 	}
-	return d.remove(databaseRequiredFile)
+	if len(d.read(databaseIDFile)) == 0 {
+		if err := durable.Write(d.path(databaseIDFile), []byte(rand.Text()+"\n"), 0o600); err != nil {
+			return err
+		}
+	}
+	return durable.Write(d.path(databaseRequiredFile), d.read(databaseIDFile), 0o600)
+}
+
+func (d Dir) isRequiredDatabase() bool {
+	required := d.read(databaseRequiredFile)
+	return len(required) > 0 && bytes.Equal(required, d.read(databaseIDFile))
+}
+
+// read returns the content of a file, or nil if it cannot be read.
+func (d Dir) read(name string) []byte {
+	b, _ := os.ReadFile(d.path(name))
+	return b
 }
 
 // EmptyBlobsError returns the error for an empty blobs/ that had images which may exist nowhere else.

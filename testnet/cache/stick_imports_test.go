@@ -210,6 +210,27 @@ func TestImportSaysWhatItHasReplaced(t *testing.T) {
 	})
 }
 
+// Version 2027-01-05 gave the pin of 1.0 and latest only the name latest, as a stick with that name alone does.
+func TestImportKeepsReleaseThatStillHasTag(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		office := w.Site(1, world.NoSecret)[0]
+		version := office.Publish("app:1.0", 1000)
+		latest := office.PublishImage("app:latest", version.Layout)
+		first := writeStick(t, office, "", latest.Name)
+		office.Publish("app:latest", 1000)
+		second := writeStick(t, office, "", latest.Name)
+		m := closedSite(w, office, 1)[0]
+		readStick(t, m, first, false)
+		readStick(t, m, second, false)
+		time.Sleep(2 * time.Minute)
+		if _, err := m.API().Collect(t.Context(), api.CollectRequest{To: new(int64(1)), Grace: new(time.Duration)}, nil); err != nil {
+			t.Fatal(err)
+		}
+		m.Pull(version.Name).WantImage(version)
+	})
+}
+
 func TestAnotherNodeAddsToStick(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		w := world.New(t)

@@ -2,16 +2,19 @@ package stick
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/image"
 )
 
 // unpinReplaced ends the pins that earlier sticks have made under the tags of c, unless c names those images under the
 // same tag. It leaves out the tags in isIncomplete. The image that another registry's tag points to is unpinned only
-// when that tag moves.
+// when that tag moves. A release stays pinned while any tag points to it, because a pin of an earlier version of this
+// program has only the last of its names.
 func (im *importing) unpinReplaced(ctx context.Context, c Contents, isIncomplete map[string]bool) error {
 	replacements := map[string]Image{}
 	for _, img := range c.Images {
@@ -28,7 +31,7 @@ func (im *importing) unpinReplaced(ctx context.Context, c Contents, isIncomplete
 			return false
 		}
 		if img.isRelease() {
-			return true
+			return !im.hasCurrentTag(ctx, img, root)
 		}
 		ref := img.ref()
 		ref.Tag = image.ReferrersTag(root)
@@ -39,6 +42,16 @@ func (im *importing) unpinReplaced(ctx context.Context, c Contents, isIncomplete
 		im.noteUnpinned(pin)
 	}
 	return err
+}
+
+// hasCurrentTag reports whether a valid tag in the repository of the release img points to root.
+func (im *importing) hasCurrentTag(ctx context.Context, img Image, root digest.Digest) bool {
+	t, err := im.deps.Catalog.ParseTarget(string(img.Author) + "/" + img.Repo + "@" + root.String())
+	if err != nil {
+		return false
+	}
+	releases, _ := im.deps.Catalog.Releases(ctx, t) // without a log, none does
+	return slices.ContainsFunc(releases, func(r authorlog.Release) bool { return r.IsCurrent && r.Revoked == "" })
 }
 
 // noteUnpinned tells the user of an image, given as NAME:TAG@DIGEST, that another application may still need.

@@ -253,6 +253,27 @@ func TestRemovalEndsUseOfSignatures(t *testing.T) {
 	})
 }
 
+func TestSignatureOfReleaseStaysAsLongAsItsImage(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(2, world.NoSecret)
+		vendor, m := site[0], site[1]
+		app, other := vendor.Publish("app:1", 100_000), vendor.Publish("other:1", 100_000)
+		signature := vendor.Publish("app:"+image.ReferrersTag(app.Root.Digest)+".sig", 100)
+		for _, img := range []*world.Image{app, signature, other, app} {
+			m.Pull(img.Name).WantImage(img)
+			time.Sleep(2 * time.Minute)
+		}
+		if _, err := m.API().Collect(t.Context(), api.CollectRequest{To: new(int64(150_000)), Grace: new(time.Duration)}, nil); err != nil {
+			t.Fatal(err)
+		}
+		if m.Has(other) || !m.Has(app) || !m.Has(signature) {
+			t.Errorf("the node has the unused image: %t, the used one: %t, its signature: %t",
+				m.Has(other), m.Has(app), m.Has(signature))
+		}
+	})
+}
+
 func TestRemovalKeepsPinnedAttachment(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		w := world.New(t)

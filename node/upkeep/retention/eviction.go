@@ -52,6 +52,9 @@ func (c *collection) evictTo(ctx context.Context, s *liveSet, before time.Time, 
 	if err != nil {
 		return err
 	}
+	if p.used > target {
+		c.gc.linkReleasedAttachments(ctx, s.images)
+	}
 	pins := c.gc.deps.PinState
 	set := pins.wanted.Load()
 	cached, replaced := set.splitReplaced(evictionQueue(s.images, pins.Cfg.KeepSeeders, c.gc.deps.Clock.Now()))

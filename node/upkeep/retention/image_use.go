@@ -5,9 +5,12 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/node/image"
 )
 
 // CreditReads updates the last use of the stored images from the blob reads that were logged since the last update.
@@ -82,6 +85,34 @@ func linkAttachments(byRoot map[digest.Digest]*storedImage, attached map[digest.
 			u.parents = append(u.parents, subject)
 		}
 	}
+}
+
+// linkReleasedAttachments is linkAttachments for the fetched releases among all. It reads their entries, so only an
+// eviction calls it. The signatures of pins have rules of their own.
+func (gc *Collector) linkReleasedAttachments(ctx context.Context, all []*storedImage) {
+	byRoot := map[digest.Digest]*storedImage{}
+	bySubject := map[string][]digest.Digest{}
+	for _, u := range all {
+		if u.reason != fetchedImage || u.refused {
+			continue
+		}
+		byRoot[u.root] = u
+		if u.size > maxAttachedBytes {
+			continue
+		}
+		for _, r := range gc.releasesOf(ctx, u.infohash) {
+			if subject, _, _ := strings.Cut(r.Tag, "."); image.IsBesideTag(r.Tag) {
+				bySubject[subject] = append(bySubject[subject], u.root)
+			}
+		}
+	}
+	attached := map[digest.Digest][]digest.Digest{}
+	for root, u := range byRoot {
+		for _, d := range u.files {
+			attached[root] = append(attached[root], bySubject[image.ReferrersTag(d)]...)
+		}
+	}
+	linkAttachments(byRoot, attached)
 }
 
 // withAncestors returns u, its parents, their parents, and so on.

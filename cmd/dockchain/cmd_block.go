@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/dockchains/dockchain/cmd/dockchain/doctor"
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -20,7 +21,8 @@ serving and announcing them, and does not fetch them again. Layers that other im
 available for those images. Without an argument, the command lists all blocks.
 
 A name with a tag means the image that has the tag now, under all of its names. A name without a
-tag means the whole repository. A block applies to all networks of the node.
+tag means the whole repository. A block applies to all networks of the node. A client that uses
+the node as a mirror then asks the registry itself, unless you have run dockchain setup --strict.
 
 Whoever asks for the image can read the reason. Other nodes are not told: to warn everybody about
 a release of yours, use dockchain revoke. A block frees no disk space; dockchain rm does.`,
@@ -47,10 +49,7 @@ func runBlock(ctx context.Context, g *global, reason string, targets []string) e
 	g.mayActAsOwner = true
 	return g.withData(ctx, func(c *api.Client) error {
 		if len(targets) > 0 {
-			return g.changeBlocks(targets, "blocking", "blocked", func(target string) (api.Block, error) {
-				b, err := c.Block(ctx, api.BlockRequest{Target: target, Reason: reason})
-				return b, withListHint("dockchain images", err)
-			})
+			return addBlocks(ctx, g, c, reason, targets)
 		}
 		all, err := c.Blocks(ctx)
 		if err != nil {
@@ -67,6 +66,22 @@ func runBlock(ctx context.Context, g *global, reason string, targets []string) e
 		}
 		return g.ui.print(v)
 	})
+}
+
+// addBlocks blocks targets, and names the clients that can still get them from a registry.
+func addBlocks(ctx context.Context, g *global, c *api.Client, reason string, targets []string) error {
+	var mayBeInRegistry bool
+	err := g.changeBlocks(targets, "blocking", "blocked", func(target string) (api.Block, error) {
+		b, err := c.Block(ctx, api.BlockRequest{Target: target, Reason: reason})
+		mayBeInRegistry = mayBeInRegistry || (err == nil && doctor.CanBypassBlock(b))
+		return b, withListHint("dockchain images", err)
+	})
+	if mayBeInRegistry {
+		for _, b := range g.bypasses(ctx, c) {
+			g.ui.note("your blocks do not bind %s: %s. Fix: %s", b.Client, b.Cause, b.Fix)
+		}
+	}
+	return err
 }
 
 func newUnblockCommand(g *global) command {

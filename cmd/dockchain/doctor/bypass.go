@@ -12,6 +12,12 @@ import (
 // registry. Rules for images published on dockchain cannot be evaded, because only nodes serve those images.
 func CanBypass(r api.TrustRule) bool { return restrictsRegistry(r, isRegistry) }
 
+// CanBypassBlock is [CanBypass] for a block. An image is blocked by its digest, which any registry may have.
+func CanBypassBlock(b api.Block) bool {
+	host, _, _ := strings.Cut(b.ID, "/")
+	return b.Kind == "image" || isRegistry(host)
+}
+
 func restrictsRegistry(r api.TrustRule, matches func(host string) bool) bool {
 	name, err := people.Names{}.Repository(r.Images) // debian is docker.io/library/debian
 	if err != nil {

@@ -298,7 +298,6 @@ type backupResult struct {
 func backupView(b backupResult) view {
 	v := view{value: b, names: []string{b.File}, rows: append([][]string{{"file", b.File + ", " + units.Bytes(b.Size)}}, backupRows(b.Summary)...)}
 	for _, n := range b.Networks {
-		v.names = append(v.names, n.File)
 		v.rows = append(v.rows, []string{"network " + n.Network, n.File + ", " + units.Bytes(n.Size)})
 	}
 	v.lines = append(v.lines, "Keep the passphrase: without it nobody opens the file.")

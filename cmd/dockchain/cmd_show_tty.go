@@ -55,7 +55,8 @@ func (v view) withTTYSummary(ctx context.Context, g *global, c *api.Client, s ap
 	})
 	switch {
 	case accepted && s.NoHolder && s.Shared == nil:
-		v.ttyFooter = []ttyLine{{}, {tonePlain, "To keep trying:", ""}, {tonePlain, g.commandLine("fetch " + s.Ref + " --detach"), ""}}
+		retry := g.commandLine("fetch " + s.Ref + " --detach" + g.networkArgs())
+		v.ttyFooter = []ttyLine{{}, {tonePlain, "To keep trying:", ""}, {tonePlain, retry, ""}}
 	case accepted:
 		v.ttyFooter = []ttyLine{{}, {tonePlain, g.pullCommand(ctx, c, s), ""}}
 	}
@@ -67,9 +68,13 @@ func (v view) withTTYSummary(ctx context.Context, g *global, c *api.Client, s ap
 func (g *global) pullCommand(ctx context.Context, c *api.Client, s api.Shown) string {
 	status, err := c.Status(ctx)
 	if err != nil || status.Addresses.Registry == "" {
-		return g.commandLine("fetch " + s.Ref + " --load")
+		return g.commandLine("fetch " + s.Ref + " --load" + g.networkArgs())
 	}
-	return "docker pull " + localName(status.Addresses.Registry) + "/" + s.Ref
+	ref := s.Ref
+	if n := status.Private; n != nil && !n.First && !isOnlyCached(s.Found) { // without it, ref is in the first network
+		ref = n.Name + "/" + ref
+	}
+	return "docker pull " + localName(status.Addresses.Registry) + "/" + ref
 }
 
 // localName replaces 127.0.0.1 in address with localhost.

@@ -171,6 +171,23 @@ func TestTextFitsTerminals(t *testing.T) {
 	}
 }
 
+func TestShowNamesNetworkInPullCommand(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	writeFile(t, filepath.Join(dir, "program"), "hello")
+	if _, err := buildLayout(t.Context(), filepath.Join(dir, "oci"), filepath.Join(dir, "program"), "test"); err != nil {
+		t.Fatal(err)
+	}
+	s := newSeat(t, "show-"+randomName())
+	s.serve(t)
+	s.output(t, "network", "create", "acme")
+	s.output(t, "publish", "oci:"+filepath.Join(dir, "oci"), "--as", "acme/me/app:1")
+	shown := control.ReplaceAllString(s.sees(t, 100, "show", "acme/me/app:1"), "")
+	if !regexp.MustCompile(`docker pull localhost:\d+/acme/me/app:1`).MatchString(shown) {
+		t.Errorf("show prints\n%s\nwant a pull of acme/me/app:1", shown)
+	}
+}
+
 func TestColour(t *testing.T) {
 	t.Parallel()
 	const red = "\x1b[31mdockchain:\x1b[0m"

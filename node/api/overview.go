@@ -47,6 +47,7 @@ type Publishing struct {
 	Repositories      []OwnRepository `json:"repositories"` // 50 at most, the one with the newest release first
 	RepositoriesTotal int             `json:"repositories_total"`
 	Keeper            *OwnKeeper      `json:"keeper,omitempty"`
+	Registry          string          `json:"registry,omitempty"` // the namespace that your log names as its keeper
 }
 
 // ReleaseCounts counts your releases by who holds them.

@@ -58,12 +58,13 @@ func (n *Network) buildViews() error {
 		Keeper:      n.journalCopies,
 	})
 	n.Roles = views.NewRoleReader(views.RoleReaderDeps{
-		Pinner:    n.Pinner,
-		Net:       n.remote.Net,
-		OwnKeeper: n.Signer.Keeper,
-		IsKeeper:  n.keeperState().IsKeeper,
-		Refusals:  n.Keeper.Refusals,
-		NameOf:    n.Catalog.NameOf,
+		Pinner:      n.Pinner,
+		Net:         n.remote.Net,
+		OwnKeeper:   n.Signer.Keeper,
+		OwnRegistry: func() string { return n.keeperInLinks(n.Me.ID) },
+		IsKeeper:    n.keeperState().IsKeeper,
+		Refusals:    n.Keeper.Refusals,
+		NameOf:      n.Catalog.NameOf,
 		HasLog: func(author ledger.AuthorID) bool {
 			_, err := n.Ledger.Head(author)
 			return err == nil

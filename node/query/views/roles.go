@@ -26,13 +26,14 @@ type keptImages interface {
 
 // RoleReaderDeps are the dependencies of a [RoleReader].
 type RoleReaderDeps struct {
-	Pinner    keptImages
-	Net       peers.Network
-	OwnKeeper func() signing.KeeperContact
-	IsKeeper  func() bool
-	Refusals  func() []keeper.Refusal
-	NameOf    func(ledger.AuthorID) string
-	HasLog    func(ledger.AuthorID) bool
+	Pinner      keptImages
+	Net         peers.Network
+	OwnKeeper   func() signing.KeeperContact
+	OwnRegistry func() string // the registry that is the author's keeper, or ""
+	IsKeeper    func() bool
+	Refusals    func() []keeper.Refusal
+	NameOf      func(ledger.AuthorID) string
+	HasLog      func(ledger.AuthorID) bool
 }
 
 // A RoleReader describes a node as an author's machine, and as a keeper. It sends no request to anybody.

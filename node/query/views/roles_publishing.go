@@ -23,6 +23,7 @@ func (r *RoleReader) Publishing(ctx context.Context) (*api.Publishing, error) {
 		return nil, nil
 	}
 	p := publishingOf(tags)
+	p.Registry = r.deps.OwnRegistry()
 	if c := r.deps.OwnKeeper(); c.Address != "" && r.deps.Net.IsOnline() {
 		p.Keeper = ownKeeperOf(tags, c, slices.Contains(r.deps.Net.Connected(), c.Peer))
 	}

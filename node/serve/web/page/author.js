@@ -19,7 +19,9 @@ import {allTagsURL} from "./tags.js";
  * @property {string} [checked] the oldest of those answers
  * @property {string} [last_answer]
  *
- * @typedef {ReleaseCounts & {repositories: OwnRepository[], repositories_total: number, keeper?: OwnKeeper}} Publishing
+ * @typedef {ReleaseCounts & {
+ *   repositories: OwnRepository[], repositories_total: number, keeper?: OwnKeeper, registry?: string,
+ * }} Publishing
  * @typedef {import("./cards.js").Answer} Answer
  */
 
@@ -45,7 +47,8 @@ function copiesAnswer({only_here: onlyHere, unlocated}) {
 }
 
 /** @type {(own: Publishing) => Answer} */
-function ownKeeperAnswer({keeper, releases, keeper_lacks: lacks}) {
+function ownKeeperAnswer({keeper, registry, releases, keeper_lacks: lacks}) {
+  if (registry) return {tone: "none", text: "A registry", detail: `${registry}. A warning appears if it is behind`};
   if (!keeper) return {tone: "none", text: "No keeper", detail: "None is set on this node"};
   const detail = keeper.checked ? [`It had ${keeper.has} of ${releases}, checked `, ago(keeper.checked)]
     : "Not checked since this node started";

@@ -1,6 +1,7 @@
 package retention
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -42,10 +43,9 @@ func (gc *Collector) KeptBlobs(
 	replaced := slices.DeleteFunc(records, func(rec store.Held) bool { return !isReplaced[rec.Infohash] })
 	found := map[digest.Digest]string{}
 	for _, rec := range slices.Concat(protected, replaced) {
+		name := gc.NameOf(ctx, rec)
 		for _, d := range matching[rec.Infohash] {
-			if found[d] == "" {
-				found[d] = gc.NameOf(ctx, rec)
-			}
+			found[d] = cmp.Or(found[d], name)
 		}
 	}
 	for _, pin := range gc.pinsExcept(except) {
@@ -125,8 +125,11 @@ func (gc *Collector) Protected(ctx context.Context, images []store.Held) (protec
 // images, that name has the form AUTHOR/REPO@DIGEST.
 func (gc *Collector) NameOf(ctx context.Context, rec store.Held) string {
 	releases := gc.releasesOf(ctx, rec.Infohash)
-	if len(releases) == 0 || slices.ContainsFunc(releases, func(r authorlog.Release) bool { return r.IsCurrent }) {
+	if len(releases) == 0 {
 		return gc.namesOf(ctx, rec)[0]
+	}
+	if i := slices.IndexFunc(releases, func(r authorlog.Release) bool { return r.IsCurrent }); i >= 0 {
+		return gc.deps.Catalog.RefOf(releases[i].Author, releases[i].Repo, releases[i].Tag)
 	}
 	return gc.deps.Catalog.NameOf(releases[0].Author) + "/" + releases[0].Repo + "@" + rec.Root.Digest.String()
 }

@@ -168,6 +168,9 @@ func hasElapsed(began time.Time, pause time.Duration, now time.Time) bool {
 // checkTag pins the image to which key, a followed tag in another registry, points now. checked is the time at which
 // the registry resolved the tag.
 func (pn *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, err error) {
+	if !pn.deps.Puller.IsThirdParty(key) {
+		return checked, pn.followAsRelease(ctx, key)
+	}
 	ref, err := upstream.ParseRef(key)
 	if err != nil {
 		return checked, err
@@ -189,6 +192,23 @@ func (pn *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, 
 		_, err = pn.movePin(key, rec)
 	}
 	return now.Checked, err
+}
+
+// followAsRelease replaces the follow of key, whose registry has become an author's name, with that of her tag. The
+// earlier pin stays until her release is pinned.
+func (pn *Pinner) followAsRelease(ctx context.Context, key string) error {
+	isLoaded := pn.deps.Loads.describe(key, "") != nil
+	pin, err := pn.pinFollowed(ctx, api.PinRequest{Target: key, Follow: true, Load: isLoaded}, nil)
+	if err != nil {
+		return err
+	}
+	if pin.Digest == "" {
+		return fmt.Errorf("%w: %s has no valid release", api.ErrNotFound, key)
+	}
+	if err := pn.unfollow(key); err != nil {
+		return err
+	}
+	return pn.dropFollowPins(key, "")
 }
 
 // recordCheck saves the result of polling the followed tag key: checked is when its registry responded, and failed is

@@ -164,8 +164,8 @@ func (pn *Pinner) registrySelector(target string, ref upstream.Ref) pinSelector 
 	}
 }
 
-// releaseSelector returns the selector for target, a link or a name of an author's release. It includes the names of
-// earlier, the selector for the same text as a name in another registry.
+// releaseSelector returns the selector for target, a link or a name of an author's release. earlier is the selector for
+// the same text as a name in another registry. Its pins come first, and alone unless the release is listed as target too.
 func (pn *Pinner) releaseSelector(target string, earlier pinSelector) (pinSelector, error) {
 	t, err := pn.deps.Catalog.ParseTarget(target)
 	if err != nil {
@@ -173,6 +173,10 @@ func (pn *Pinner) releaseSelector(target string, earlier pinSelector) (pinSelect
 	}
 	if moved, err := pn.deps.Catalog.FollowMoves(t); err == nil { // unpinning must work without the author's log
 		t = moved
+	}
+	hasEarlier := slices.ContainsFunc(pn.deps.PinState.Pins.List(), func(p pinRecord) bool { return len(earlier.named(p)) > 0 })
+	if hasEarlier && !strings.HasPrefix(target, pn.deps.Catalog.NameOf(t.Author)+"/") {
+		return earlier, nil
 	}
 	s := pinSelector{hasTag: t.Ref.Tag != ""}
 	if t.Magnet != nil {

@@ -127,12 +127,20 @@ func (x *snapshot) find(ctx context.Context, text string) (c selection, err erro
 		return c, err
 	}
 	c, err = x.byName(ctx, text)
-	if ref, refErr := authorlog.ParseRegistryName(x.gc.deps.Catalog.Normalize(text)); refErr == nil && c.isEmpty() {
-		if earlier, err := x.byThirdPartyName(ref); err != nil || !earlier.isEmpty() {
-			return earlier, err // it was pulled before an author claimed the domain
-		}
+	ref, refErr := authorlog.ParseRegistryName(x.gc.deps.Catalog.Normalize(text))
+	if refErr != nil || len(c.pulled) > 0 {
+		return c, err
 	}
-	return c, err
+	// An image that was pulled before an author claimed the domain is still listed under this name, so it comes first.
+	earlier, earlierErr := x.byThirdPartyName(ref)
+	switch {
+	case earlierErr == nil && earlier.isEmpty():
+		return c, err
+	case earlierErr == nil && !c.isEmpty() && c.name == earlier.name && c.root() == earlier.root():
+		c.pulled = earlier.pulled
+		return c, err
+	}
+	return earlier, earlierErr
 }
 
 // byName selects the local image that the name text means now.

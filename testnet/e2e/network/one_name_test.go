@@ -11,6 +11,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dockchains/dockchain/internal/testenv/sandbox"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -121,6 +122,68 @@ func TestOneName(t *testing.T) {
 			carol.awaits(pull("alice/app:1"), "eats data")
 		})
 	}
+}
+
+// Pulls, pins and follows from before the claim are still found under the name that they were made with.
+func TestOneNameBeginsAsRegistry(t *testing.T) {
+	t.Parallel()
+	if !fixture.EnterSandbox(t, sandbox.Sid) {
+		return
+	}
+	const host = fixture.GuestHost
+	l := newHostLab(t)
+	place := l.place()
+	l.dns.Set(host, place.Addr)
+	cert, key, err := l.web.Files(host)
+	if err != nil {
+		t.Fatal(err)
+	}
+	l.write("cert.pem", string(cert))
+	l.write("key.pem", string(key))
+	alice := l.userAt(place, "--reach", "public", "--peer", "/ip4/0.0.0.0/tcp/4747",
+		"--guests", host, "--guests-cert", l.dir+"/cert.pem", "--guests-key", l.dir+"/key.pem")
+	seed := uint64(4800)
+	publish := func(name string) *testnet.Layout {
+		seed++
+		img := fixture.TinyImage(seed).Lay(t)
+		alice.publish(name, img)
+		return img
+	}
+	lists := func(u hostUser, command, name string, want bool) {
+		t.Helper()
+		out, _ := u.command("dockchain " + command + " -o name").CombinedOutput()
+		if got := strings.Contains(string(out), name); got != want {
+			t.Errorf("%s lists %s: %t, want %t\n%s", command, name, got, want, out)
+		}
+	}
+	bob := l.user("--find-peers=true", "--relay=false", "--follow-every", "1m", "--bootstrap", alice.addr())
+	old, pinned := publish("moved:1"), publish("pinned:1")
+	publish("followed:latest")
+	bob.types("dockchain alias add alice "+alice.publish("other:1", pinned).Author, 0)
+	bob.pull(host+"/moved", "1", old)
+	bob.types("dockchain pin "+host+"/pinned:1", 0)
+	bob.types("dockchain pin alice/pinned:1", 0)
+	bob.types("dockchain pin --follow "+host+"/followed:latest", 0)
+	followed := time.Now()
+	bob.fetch(alice.publish("moved:1", fixture.TinyImage(4820).Lay(t)).Magnet, fixture.TinyImage(4820).Lay(t), nil)
+
+	alice.types("dockchain author claim "+host, 0)
+	next := publish("followed:latest")
+	bob.awaits("dockchain verify -o json "+host+"/pinned:1", `"accepted": true`)
+	bob.types("dockchain rm "+host+"/moved:1", 0, host+"/moved:1")
+	lists(bob, "images", host+"/moved:1", false)
+	lists(bob, "images", "alice/moved:1", true)
+	bob.types("dockchain unpin "+host+"/pinned:1", 0)
+	lists(bob, "pin ls", "alice/pinned:1", true)
+
+	// The pull that makes the first contact leaves a record of the registry beside the release.
+	carol := l.user("--find-peers=true", "--relay=false")
+	carol.pull(host+"/followed", "latest", next)
+	carol.types("dockchain rm "+host+"/followed:latest", 0, "freed")
+	lists(carol, "images", "followed", false)
+
+	time.Sleep(time.Minute - time.Since(followed)) // the shortest interval of a follow
+	bob.awaits("dockchain pin ls -o json", next.Root.Digest.String())
 }
 
 // guestPage returns a page of the guests' server at p.

@@ -210,7 +210,7 @@ func TestRegistryKeeperIsReadBeforeItEnds(t *testing.T) {
 
 	behind.types("dockchain config set keeper none", 0)
 	l.registry.schedule(failing, 0, 1<<30, nil)
-	behind.types(publishLine(fixture.TinyImage(16943).Lay(t), "3"), 1, "nothing was signed", keeperNamespace+" --end")
+	behind.types("dockchain author claim "+keeperNamespace, 1, "nothing was signed", keeperNamespace+" --end")
 	l.registry.heal()
 	behind.types("dockchain author claim "+keeperNamespace+" --end", 0, "no longer your keeper")
 	behind.types("dockchain ledger log me", 0, "app:2")

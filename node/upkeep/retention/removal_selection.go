@@ -131,13 +131,16 @@ func (x *snapshot) find(ctx context.Context, text string) (c selection, err erro
 	if refErr != nil || len(c.pulled) > 0 {
 		return c, err
 	}
-	// An image that was pulled before an author claimed the domain is still listed under this name, so it comes first.
+	// An image that was pulled before an author claimed the domain is still listed under this name. It comes first,
+	// unless her release is listed so too.
 	earlier, earlierErr := x.byThirdPartyName(ref)
 	switch {
 	case earlierErr == nil && earlier.isEmpty():
 		return c, err
-	case earlierErr == nil && !c.isEmpty() && c.name == earlier.name && c.root() == earlier.root():
-		c.pulled = earlier.pulled
+	case earlierErr == nil && !c.isEmpty() && c.name == earlier.name:
+		if c.root() == earlier.root() {
+			c.pulled = earlier.pulled
+		}
 		return c, err
 	}
 	return earlier, earlierErr

@@ -140,6 +140,7 @@ func (n *Network) buildImages() (err error) {
 
 // recordUpload logs a read of blob d by a peer, or by somebody without a node if to is "".
 func (n *Network) recordUpload(to peer.ID, d digest.Digest) {
+	n.Updater.NoteReader()
 	if to != "" && (n.Catalog.IsPrivate() || n.Site.IsNeighbour(to)) {
 		n.Transfers.Reads.Record(d)
 	} else {

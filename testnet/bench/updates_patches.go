@@ -246,6 +246,11 @@ func (l *patchLab) publish(ctx context.Context, lab *netns.Lab, c patchCase, who
 		if l.releases[i], err = l.author.Publish(ctx, api.PublishRequest{Source: source, As: fmt.Sprint("me/app:", i)}, nil); err != nil {
 			return l.author.failure(err)
 		}
+		if i == 0 {
+			if err := l.addReader(ctx); err != nil {
+				return err
+			}
+		}
 	}
 	began := time.Now()
 	err = await(ctx, l.author.process, func() (bool, error) {
@@ -259,6 +264,19 @@ func (l *patchLab) publish(ctx context.Context, lab *netns.Lab, c patchCase, who
 	peak, peakErr := l.author.statusBytes("VmHWM")
 	s.add(patchSeries(who, c.name, "making", "memory"), float64(peak)/1e6)
 	return errors.Join(err, peakErr)
+}
+
+// addReader lets a user fetch the first version, because an author without readers prepares no patches.
+func (l *patchLab) addReader(ctx context.Context) error {
+	user, err := l.runIsolated(ctx, l.client, filepath.Join(l.dir, "reader"), "--bootstrap", l.server.Addr.String())
+	if err != nil {
+		return err
+	}
+	defer user.remove()
+	if _, err := user.Fetch(ctx, api.FetchRequest{Target: l.releases[0].Magnet}, nil); err != nil {
+		return user.failure(err)
+	}
+	return nil
 }
 
 // fetch lets a new user fetch the second version. Her node is restarted first, so that it knows nothing about the link.

@@ -146,6 +146,25 @@ func TestHolderMakesPatchOnRequest(t *testing.T) {
 	})
 }
 
+func TestAuthorMakesPatchesOnlyForReaders(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(2, world.NoSecret)
+		author, reader := site[0], site[1]
+		publish := func(version byte) *world.Image {
+			return author.PublishImage(fmt.Sprint("app:", version), w.Load(gzipLayers(program(1, version)).Lay(t)).Layout)
+		}
+		publish(1)
+		second := publish(2)
+		time.Sleep(time.Minute)
+		if n := patchesMade(author); n > 0 {
+			t.Errorf("an author without readers has made %d patches", n)
+		}
+		reader.Pull(second.Name).WantImage(second)
+		awaitPatch(t, author, publish(3))
+	})
+}
+
 func TestBadPatchCostsOnlyTime(t *testing.T) {
 	for name, spoil := range map[string]func(x *team, user *world.Member, base, img *world.Image){
 		"damaged base": func(_ *team, user *world.Member, base, _ *world.Image) {

@@ -17,8 +17,9 @@
 // The asker measures the link with the first bytes of the patch. It goes on if the patch is faster than the whole layer, and
 // smaller than a list (patch_fill.go). Only the layer's digest is trusted, and nobody sees its bytes before that has matched.
 //
-// An author's node and her keeper make the patches from the previous release in advance ([Updater.PrepareRelease]). Other
-// holders keep those that they have used, and make one on request, within the budget that they have for lists.
+// A keeper makes the patches from the previous release in advance ([Updater.PrepareRelease]), and so does an author's node
+// that has readers. Other holders keep those that they have used, and make one on request, within the budget that they have
+// for lists.
 //
 // # Lists
 //

@@ -52,6 +52,17 @@ func (u *Updater) PrepareRelease(author ledger.AuthorID, m image.TorrentMap) {
 	}
 }
 
+// NoteReader records that a peer downloads a release from this node.
+func (u *Updater) NoteReader() { u.hasReader.Store(true) }
+
+// PrepareOwnRelease is [Updater.PrepareRelease] on the author's machine. It does nothing unless that has served a reader
+// since its start, or still has patches. Readers can always request one.
+func (u *Updater) PrepareOwnRelease(author ledger.AuthorID, m image.TorrentMap) {
+	if u.hasReader.Load() || !u.deps.Patches.IsEmpty() {
+		u.PrepareRelease(author, m)
+	}
+}
+
 // planRelease returns a task for each layer that a previous release of one of m's names lacks.
 func (u *Updater) planRelease(ctx context.Context, author ledger.AuthorID, m image.TorrentMap) (tasks []patchcache.Task) {
 	names, _ := u.namesOf(m.Infohash, author) // without them, peers have to request the patches

@@ -67,6 +67,7 @@ type Updater struct {
 	rates      rates
 	gzip       *gzipState
 	names      releaseNames
+	hasReader  atomic.Bool // see Updater.NoteReader
 
 	sketchesOnce sync.Once
 	// ReusedBytes counts the verified bytes that came from local layers, and were not downloaded.

@@ -125,6 +125,13 @@ func (c *Cache) suffixOf(p Pair) string {
 	return ""
 }
 
+// IsEmpty reports whether the cache knows no pair of layers.
+func (c *Cache) IsEmpty() bool {
+	c.lock()
+	defer c.mu.Unlock()
+	return len(c.entries) == 0
+}
+
 // IsUnrelated reports whether the layers of p have been found to have little in common.
 func (c *Cache) IsUnrelated(p Pair) bool { return c.suffixOf(p) == markUnrelated }
 

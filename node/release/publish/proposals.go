@@ -62,6 +62,6 @@ func (p *Publisher) announceRelease(ctx context.Context, e *ledger.Entry, proved
 		return fmt.Errorf("%w: the content of %s:%s; publish it again", api.ErrNotFound, e.Release.Repo, e.Release.Tag)
 	}
 	p.deps.Seeder.Announce(ctx, ih, hold.Map, proved)
-	p.deps.Updater.PrepareRelease(e.Author, hold.Map)
+	p.deps.Updater.PrepareOwnRelease(e.Author, hold.Map)
 	return nil
 }

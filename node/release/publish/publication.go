@@ -222,7 +222,7 @@ func (pub *publication) announce(ctx context.Context) {
 			deps.Seeder.Provide(d.Infohash, d.Map)
 		}
 		if r.isStored() && !signing.UsesProofs(pub.keeper) {
-			deps.Updater.PrepareRelease(deps.Me.ID, r.torrents.Map)
+			deps.Updater.PrepareOwnRelease(deps.Me.ID, r.torrents.Map)
 		}
 	}
 }

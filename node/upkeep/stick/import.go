@@ -141,7 +141,8 @@ func (im *importing) addResult(ctx context.Context, img Image, err error) {
 		return
 	}
 	if _, platforms := im.platformsOf(ctx, img); !runsHere(platforms) {
-		im.warn("%s lacks this machine's platform, %s. It has only %s", r.Ref, ownPlatform, strings.Join(platformNames(platforms), ", "))
+		im.warn("%s lacks this machine's platform, %s, in this import. It has only %s",
+			r.Ref, ownPlatform, strings.Join(platformNames(platforms), ", "))
 	}
 }
 

@@ -67,7 +67,7 @@ func (n *Network) buildMirror() (err error) {
 	if err != nil {
 		return err
 	}
-	n.UpdateServer = delta.NewServer(n.Updater, n.Site)
+	n.UpdateServer = delta.NewServer(n.Updater, n.Site, n.Seeder.MayGive)
 	n.HolderFinder = seeders.NewFinder(seeders.Deps{
 		Index:     n.Index,
 		Net:       n.remote.Net,

@@ -110,6 +110,7 @@ func (n *Network) swarmConfig() swarm.Config {
 		ConnsPerTorrent: n.cfg.Budget.ConnectionsPerTorrent,
 		RequestMemory:   n.cfg.Budget.RequestMemory,
 		Resolve:         n.resolveTorrent,
+		MayServe:        n.mayServeTorrent,
 		Requested:       n.onTorrentRequested,
 		Uploading:       n.onUploading,
 		Observe:         n.observeSwarm,
@@ -124,6 +125,10 @@ func (n *Network) swarmConfig() swarm.Config {
 
 func (n *Network) resolveTorrent(ih metainfo.Infohash) (info []byte, files []metainfo.Source, ok bool) {
 	return n.Seeder.ResolveTorrent(ih)
+}
+
+func (n *Network) mayServeTorrent(to string, ih metainfo.Infohash) bool {
+	return n.Seeder.MayGiveTorrent(to, ih)
 }
 
 func (n *Network) onTorrentRequested(ih metainfo.Infohash) { n.Seeder.OnTorrentRequested(ih) }

@@ -214,7 +214,7 @@ func (n *Network) AcceptPeers() {
 			if err := n.checkNotPaused(op.Name); err != nil {
 				return nil, err
 			}
-			if op.Name != peers.OpReconcile && !n.Hosts.MayDiscuss(from, req) {
+			if op.Name != peers.OpReconcile && !n.Seeder.MayAnswer(from, req) {
 				return nil, p2p.ErrNotFound
 			}
 			b, err := op.Answer(ctx, from, req)

@@ -148,7 +148,7 @@ func (s *Swarm) handlePreamble(from string, v *inboundConn, magic []byte, err er
 	if s.banned(ih, from) {
 		return nil, errors.New("peer sent bad data")
 	}
-	if !s.load(ih) {
+	if !s.loadFor(from, ih) {
 		return nil, fmt.Errorf("%s: %w", ih, errUnknownTorrent)
 	}
 	w := s.newWireConn(v, peerAddr{ih, from})
@@ -156,6 +156,14 @@ func (s *Swarm) handlePreamble(from string, v *inboundConn, magic []byte, err er
 		w.peerReadPos = 0
 	}
 	return w, nil
+}
+
+// loadFor is load for a peer that has connected to this node.
+func (s *Swarm) loadFor(peer string, ih metainfo.Infohash) bool {
+	if s.cfg.MayServe != nil && !s.cfg.MayServe(peer, ih) {
+		return false
+	}
+	return s.load(ih)
 }
 
 // failureKind classifies a read error as Timeout or Garbage.
@@ -222,7 +230,7 @@ func (s *Swarm) handleTCP(c net.Conn) {
 		}
 	}
 	s.gate.handshakeDone()
-	if err != nil || !named || !s.load(ih) {
+	if err != nil || !named || !s.loadFor("", ih) {
 		_ = v.Close()
 		return
 	}

@@ -33,7 +33,7 @@ func (s *Swarm) handleAnnounce(c net.Conn, r io.Reader) {
 	defer c.Close()
 	local, err := netip.ParseAddrPort(c.LocalAddr().String())
 	if err == nil {
-		_, err = c.Write(announceResponse(r, local, s.load))
+		_, err = c.Write(announceResponse(r, local, func(ih metainfo.Infohash) bool { return s.loadFor("", ih) }))
 	}
 	if err != nil {
 		s.log.Debug("cannot answer a tracker request", "err", err)

@@ -81,6 +81,7 @@ type (
 	}
 	imageSeeder interface {
 		RecordUpload(to peer.ID, d digest.Digest)
+		MayGive(to peer.ID, d digest.Digest) bool
 	}
 )
 

@@ -149,6 +149,8 @@ func (s fakeSeeder) ReadDocument(_ context.Context, d image.Descriptor) ([]byte,
 
 func (fakeSeeder) RecordUpload(peer.ID, digest.Digest) {}
 
+func (fakeSeeder) MayGive(peer.ID, digest.Digest) bool { return true }
+
 func (s fakeSeeder) CacheBytes(ctx context.Context, b []byte) (digest.Digest, error) {
 	d := digest.FromBytes(b)
 	return d, s.n.blobs.Put(ctx, d, int64(len(b)), bytes.NewReader(b))

@@ -159,7 +159,8 @@ type serverStream struct {
 // mayServe reports whether a stored blob belongs to a valid release, or is cached and the peer may download it.
 func (ss *serverStream) mayServe(d digest.Digest) bool {
 	s := ss.starter
-	return ss.released.Allows(s.ctx, access.As(access.Stranger), "", d) ||
+	isReleased := ss.released.Allows(s.ctx, access.As(access.Stranger), "", d)
+	return (isReleased && s.deps.Seeder.MayGive(ss.to, d)) ||
 		(s.cfg.Site && s.deps.Site.MayServeMember(ss.to, d))
 }
 

@@ -24,7 +24,9 @@ func (s *Server) mayRead(ctx context.Context, p peer.ID, in scope) func(digest.D
 	if in.Author == "" {
 		return func(d digest.Digest) bool { return s.members.MayRead(p, in.Repo, d) }
 	}
-	return func(d digest.Digest) bool { return s.updater.isReleasedIn(ctx, in.Author, in.Repo, d) }
+	return func(d digest.Digest) bool {
+		return s.updater.isReleasedIn(ctx, in.Author, in.Repo, d) && s.mayGive(p, d)
+	}
 }
 
 // HandlePatch answers [PatchOp]. It causes no work on a patch.

@@ -63,6 +63,7 @@ type Members interface {
 type Server struct {
 	updater *Updater
 	members Members
+	mayGive func(peer.ID, digest.Digest) bool
 	streams chan peerStream
 }
 
@@ -71,9 +72,10 @@ type peerStream struct {
 	conn net.Conn
 }
 
-// NewServer returns a Server for the layers of u, which serves streams while [Server.Run] runs.
-func NewServer(u *Updater, members Members) *Server {
-	return &Server{updater: u, members: members, streams: make(chan peerStream)}
+// NewServer returns a Server for the layers of u, which serves streams while [Server.Run] runs. mayGive reports
+// whether a peer may learn of a released layer.
+func NewServer(u *Updater, members Members, mayGive func(peer.ID, digest.Digest) bool) *Server {
+	return &Server{updater: u, members: members, mayGive: mayGive, streams: make(chan peerStream)}
 }
 
 // HandleGzip answers [GzipOp].
@@ -117,6 +119,9 @@ func (s *Server) serve(ctx context.Context, from peer.ID, c *idleConn) {
 	r := bufio.NewReaderSize(c, 256)
 	line, _, err := r.ReadLine()
 	d := digest.Digest(line)
+	if !s.mayGive(from, d) {
+		return
+	}
 	for left := maxRequests; left > 0 && err == nil; {
 		var q [1 + lengthSize]byte
 		if _, err := io.ReadFull(r, q[:]); err != nil {

@@ -5,6 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/lazyregexp"
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -37,6 +41,41 @@ func (s *Seeder) Confine(ih metainfo.Infohash) bool {
 		s.deps.Hosts.SetAuthor(e.Release, author)
 	}
 	return s.deps.Hosts.IsConfined(author)
+}
+
+// MayGive reports whether peer p may learn that this node has the stored blob d. That is so unless all images with d are
+// confined, and p is outside their circle. p is "" for a standard client.
+func (s *Seeder) MayGive(p peer.ID, d digest.Digest) bool {
+	if !s.deps.Hosts.ConfinesAnyone() {
+		return true
+	}
+	images := s.deps.Inventory.withBlob(d)
+	return len(images) == 0 || slices.ContainsFunc(images, func(ih metainfo.Infohash) bool {
+		return s.deps.Hosts.MayDiscuss(p, []byte(ih.String()))
+	})
+}
+
+// MayGiveTorrent is [Seeder.MayGive] for the torrent of a layer or an image.
+func (s *Seeder) MayGiveTorrent(to string, ih metainfo.Infohash) bool {
+	if !s.deps.Hosts.ConfinesAnyone() {
+		return true
+	}
+	p, _ := peer.Decode(to) // a standard client has none
+	if d, isLayer := s.deps.Inventory.LayerBlob(ih); isLayer {
+		return s.MayGive(p, d)
+	}
+	return s.deps.Hosts.MayDiscuss(p, []byte(ih.String()))
+}
+
+var digestPattern = lazyregexp.New(`sha256:[0-9a-f]{64}|sha512:[0-9a-f]{128}`)
+
+// MayAnswer reports whether the request req of peer p names nothing that is withheld from p.
+func (s *Seeder) MayAnswer(p peer.ID, req []byte) bool {
+	if !s.deps.Hosts.ConfinesAnyone() {
+		return true
+	}
+	isWithheld := func(d []byte) bool { return !s.MayGive(p, digest.Digest(d)) }
+	return s.deps.Hosts.MayDiscuss(p, req) && !slices.ContainsFunc(digestPattern().FindAll(req, -1), isWithheld)
 }
 
 // withhold is [Seeder.Confine] for a stored image, which it leaves to announceWithheldLoop if it is confined.

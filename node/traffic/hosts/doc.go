@@ -8,5 +8,5 @@
 // the node tell strangers what it pulls. Such an author is therefore confined, until the user chooses her. The rule is
 // applied at one place, [Service.Filter]: a request or DHT key that mentions her, or an image that the node gets from
 // her, goes only to her host and to neighbours. Others' requests about them are refused. Callers must themselves withhold what names only a blob, since other
-// images may share it; see [Service.MayAsk].
+// images may share it; see [Service.MayAsk] and seed.Seeder.MayGive.
 package hosts

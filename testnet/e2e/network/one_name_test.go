@@ -4,6 +4,8 @@ package network
 
 import (
 	"context"
+	"encoding/hex"
+	"fmt"
 	"html"
 	"io"
 	"net"
@@ -63,7 +65,7 @@ func TestOneName(t *testing.T) {
 			fixture.WantWords(t, "the image's page", l.guestPage(place, "/team/tool"), "docker pull "+host+"/team/tool:1<")
 			fixture.WantWords(t, "the front page", l.guestPage(place, "/"), "tool</b>:1<")
 
-			carol := l.user("--find-peers=true", "--relay=false")
+			carol := l.user("--find-peers=true", "--relay=false", "--bittorrent", "0.0.0.0:4748")
 			// A node without that setting treats the host as a registry, as all did before the claim.
 			dave := l.user("--find-peers=false")
 			dave.types("dockchain pin "+host+"/alice/app:1", 0)
@@ -101,10 +103,16 @@ func TestOneName(t *testing.T) {
 				t.Error("Eve has heard of Alice")
 			}
 			eve.types("dockchain ledger log "+id, 10)
+			if got := seededTo(t, walled, carol, app); len(got) > 0 {
+				t.Errorf("a BitTorrent client learns that Carol has %v", got)
+			}
 
 			carol.types("dockchain fetch "+host+"/app:1", 0)
 			if out, _ := carol.command("dockchain verify -o json " + host + "/app:1").CombinedOutput(); strings.Contains(string(out), confined) {
 				t.Errorf("she is still confined after a fetch: %s", out)
+			}
+			if got := seededTo(t, walled, carol, app); len(got) == 0 {
+				t.Error("Carol seeds nothing after the fetch")
 			}
 			page := l.guestPage(place, "/app")
 			rule := regexp.MustCompile(`<code>(dockchain trust [^<]*)</code>`).FindAllStringSubmatch(page, -1)
@@ -184,6 +192,31 @@ func TestOneNameBeginsAsRegistry(t *testing.T) {
 
 	time.Sleep(time.Minute - time.Since(followed)) // the shortest interval of a follow
 	bob.awaits("dockchain pin ls -o json", next.Root.Digest.String())
+}
+
+// seededTo returns the torrents of img and its blobs for which holder answers the handshake of a client at p.
+func seededTo(t *testing.T, p *netns.Place, holder hostUser, img *testnet.Layout) (seeded []string) {
+	t.Helper()
+	torrents := testnet.NewOffer(t, img, "any:1", nil).Map
+	all := []string{torrents.Infohash}
+	for _, b := range torrents.Blobs {
+		all = append(all, b.Infohash)
+	}
+	_, port, _ := net.SplitHostPort(holder.Addresses.BitTorrent)
+	for _, text := range all {
+		c, err := p.DialContext(t.Context(), "tcp", net.JoinHostPort(holder.place.Addr.String(), port))
+		if err != nil {
+			t.Fatal(err)
+		}
+		infohash, _ := hex.DecodeString(text)
+		_ = c.SetDeadline(time.Now().Add(testnet.Patience))
+		fmt.Fprintf(c, "\x13BitTorrent protocol%s%s%20s", make([]byte, 8), infohash, "eve")
+		if _, err := io.ReadFull(c, make([]byte, 48)); err == nil {
+			seeded = append(seeded, text)
+		}
+		c.Close()
+	}
+	return seeded
 }
 
 // guestPage returns a page of the guests' server at p.

@@ -58,12 +58,13 @@ func (n *Network) buildCatalog() (err error) {
 		n.warnOfWitnesses(rule)
 	}
 	n.Validator, err = authorlog.NewValidator(rule, authorlog.ValidatorDeps{
-		Me:      n.Me,
-		Store:   n.Store,
-		Ledger:  n.Ledger,
-		Clock:   n.Clock,
-		Hosts:   n.Hosts,
-		Keepers: n.Keepers,
+		Me:          n.Me,
+		Store:       n.Store,
+		Ledger:      n.Ledger,
+		Clock:       n.Clock,
+		Hosts:       n.Hosts,
+		Keepers:     n.Keepers,
+		ParseTarget: func(name string) (authorlog.Target, error) { return n.Catalog.ParseTarget(name) },
 	}, n.serviceLog)
 	if err != nil {
 		return err

@@ -212,6 +212,30 @@ func TestRuleOutlastsProof(t *testing.T) {
 	})
 }
 
+func TestBlockOutlastsClaim(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		l := fixture.NewClaimLab(t)
+		const repo = "alice.example/app"
+		ctx, bob := t.Context(), fixture.APIOf(l.Bob)
+		runRegistryAt(t, l, "alice.example")
+		if _, err := bob.Block(ctx, api.BlockRequest{Target: repo, Reason: "malware"}); err != nil {
+			t.Fatal(err)
+		}
+		l.Web.Handle("alice.example", nil)
+		app, other := l.Alice.Publish("app:1", fixture.TinyImage(4516)), l.Alice.Publish("team/app:1", fixture.TinyImage(4517))
+		l.Prove(l.Alice, "alice.example")
+		l.AdvanceClock(fixture.Day, "named")
+		l.WantFetch("alice.example/team/app:1", other.Digest)
+		if _, err := bob.Fetch(ctx, api.FetchRequest{Target: repo + ":1"}, nil); err == nil || !strings.Contains(err.Error(), "malware") {
+			t.Errorf("the fetch gives %v, want the block's reason", err)
+		}
+		if _, err := bob.Unblock(ctx, repo); err != nil {
+			t.Fatal(err)
+		}
+		l.WantFetch(repo+":1", app.Digest)
+	})
+}
+
 // What a node has from a registry can be removed by its listed name after an author has claimed that domain.
 func TestRemoveAfterClaim(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {

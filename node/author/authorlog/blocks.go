@@ -5,7 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -47,6 +49,7 @@ type BlockRecord struct {
 type Blocks struct {
 	bucket   kv.Bucket
 	onChange func()
+	parse    func(name string) (Target, error) // see ValidatorDeps.ParseTarget
 
 	writeMu sync.Mutex
 	current atomic.Pointer[blockSet]
@@ -57,12 +60,17 @@ type blockSet struct {
 	records map[string]BlockRecord
 	byID    map[string]*api.Block
 	byBlob  map[digest.Digest]*api.Block
+	// upstream has the blocks of other registries' repositories, by the last element of their names.
+	upstream map[string][]*api.Block
 }
 
 func newBlockSet(records map[string]BlockRecord) *blockSet {
-	s := &blockSet{records, map[string]*api.Block{}, map[digest.Digest]*api.Block{}}
+	s := &blockSet{records, map[string]*api.Block{}, map[digest.Digest]*api.Block{}, map[string][]*api.Block{}}
 	for _, r := range records {
 		s.byID[r.ID] = &r.Block
+		if host, _, _ := strings.Cut(r.ID, "/"); r.Kind == BlockedRepository && upstream.IsHost(host) {
+			s.upstream[path.Base(r.ID)] = append(s.upstream[path.Base(r.ID)], &r.Block)
+		}
 		for _, id := range r.Also {
 			s.byID[id] = cmp.Or(s.byID[id], &r.Block)
 		}
@@ -77,7 +85,7 @@ func newBlockSet(records map[string]BlockRecord) *blockSet {
 
 // openBlocks loads the blocklist. An unreadable record is an error, because skipping it would let the node serve
 // blocked content. changed is called after each change to the blocklist.
-func openBlocks(bucket kv.Bucket, changed func()) (*Blocks, error) {
+func openBlocks(bucket kv.Bucket, changed func(), parse func(string) (Target, error)) (*Blocks, error) {
 	records := map[string]BlockRecord{}
 	err := bucket.View(func(tx kv.Txn) error {
 		for id, b := range tx.Each(blockKey, "") {
@@ -92,7 +100,7 @@ func openBlocks(bucket kv.Bucket, changed func()) (*Blocks, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the blocklist: %w", err)
 	}
-	b := &Blocks{bucket: bucket, onChange: changed}
+	b := &Blocks{bucket: bucket, onChange: changed, parse: parse}
 	b.current.Store(newBlockSet(records))
 	return b, nil
 }
@@ -164,9 +172,18 @@ func (b *Blocks) Of(ids ...string) *api.Block {
 // contain d too.
 func (b *Blocks) OfBlob(d digest.Digest) *api.Block { return b.snapshot().byBlob[d] }
 
-// OfRepository returns the blocklist entry that applies to an author's repository, or nil.
+// OfRepository returns the blocklist entry that applies to an author's repository, or nil. It may have been blocked as
+// a registry's, before that registry's domain became her name.
 func (b *Blocks) OfRepository(author ledger.AuthorID, repo string) *api.Block {
-	return b.Of(string(author)+"/"+repo, string(author))
+	if found := b.Of(string(author)+"/"+repo, string(author)); found != nil || b == nil || b.parse == nil {
+		return found
+	}
+	for _, found := range b.snapshot().upstream[path.Base(repo)] {
+		if t, err := b.parse(found.ID); err == nil && t.Author == author && t.Ref.Repo == repo {
+			return found
+		}
+	}
+	return nil
 }
 
 // OfUpstream returns the blocklist entry that applies to a repository in an upstream registry, or nil. It normalizes

@@ -22,6 +22,8 @@ type ValidatorDeps struct {
 	Clock   clock.Source
 	Hosts   *hosts.Service          // may be nil
 	Keepers *registrykeeper.Keepers // may be nil
+	// ParseTarget is [Catalog.ParseTarget]. If it is nil, no domain is an author's name.
+	ParseTarget func(string) (Target, error)
 }
 
 // Validator decides whether a release is valid and not blocked, and caches its verdicts.
@@ -43,7 +45,7 @@ type Validator struct {
 func NewValidator(rule policy.Rule, deps ValidatorDeps, log *slog.Logger) (_ *Validator, err error) {
 	v := &Validator{deps: deps, log: log, Rule: rule, Verdicts: NewVerdictCache()}
 	v.newer.byAuthor = lru.New[ledger.AuthorID, newerHead](maxNewerHeads)
-	if v.Blocks, err = openBlocks(deps.Store.Storage(), v.Invalidate); err != nil {
+	if v.Blocks, err = openBlocks(deps.Store.Storage(), v.Invalidate, deps.ParseTarget); err != nil {
 		return nil, err
 	}
 	if v.rejected, err = openRejectedHeads(deps.Store.Storage(), deps.Ledger); err != nil {

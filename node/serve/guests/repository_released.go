@@ -229,7 +229,8 @@ func (r *releasedRepo) lastOf(ctx context.Context, releases []*release, n int) (
 // visibleImage returns the Image for the release one, if it is stored, passes verification and is not blocked. byTag
 // says whether to verify it for a pull by tag or by digest.
 func (r *releasedRepo) visibleImage(ctx context.Context, one *release, byTag bool) (Image, error) {
-	if b := r.deps.Blocks.Of(one.root.Digest.String(), one.infohash.String(), string(r.author)+"/"+r.repo, string(r.author)); b != nil {
+	ofImage := r.deps.Blocks.Of(one.root.Digest.String(), one.infohash.String())
+	if b := cmp.Or(ofImage, r.deps.Blocks.OfRepository(r.author, r.repo)); b != nil {
 		return Image{}, &blockedError{b.Reason}
 	}
 	hold, here := r.deps.Inventory.Get(one.infohash)

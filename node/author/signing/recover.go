@@ -65,7 +65,8 @@ func (signer *Signer) planRecovery(ctx context.Context, req api.RecoverRequest) 
 		return out, plan, err // the log may be long, so do not read it
 	}
 	granted := map[grant]time.Time{}
-	invited := map[string]bool{} // member keys listed before the first voided entry
+	invited := map[string]bool{}   // member keys listed before the first voided entry
+	isRevived := map[string]bool{} // repositories in which the revocation of a tag is not signed again
 	// offer lists e under the number in shown, and plans to sign it again if req selects it.
 	offer := func(e *ledger.Entry, shown api.LogEntry) error {
 		again := signer.deps.FounderKey != nil && signer.deps.FounderKey.RemovesFounderKey(e) // never optional
@@ -74,6 +75,9 @@ func (signer *Signer) planRecovery(ctx context.Context, req api.RecoverRequest) 
 			again = req.SignAgain == nil || slices.Contains(*req.SignAgain, shown.Index)
 		}
 		if !again {
+			if r, ok := e.Statement.(*ledger.Revoke); ok && r.Tag != "" {
+				isRevived[r.Repo] = true
+			}
 			return nil
 		}
 		st, err := protectivePart(e, invited)
@@ -101,7 +105,7 @@ func (signer *Signer) planRecovery(ctx context.Context, req api.RecoverRequest) 
 	}
 	if err == nil {
 		var revocations []ledger.Statement
-		out.MovedBack, revocations, err = signer.movedTags(ctx, from)
+		out.MovedBack, revocations, err = signer.movedTags(ctx, from, isRevived)
 		plan.signAgain = append(plan.signAgain, revocations...)
 	}
 	if err != nil || req.SignAgain == nil {

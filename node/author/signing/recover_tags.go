@@ -17,9 +17,10 @@ import (
 
 // movedTags returns the tags that change their image if the entries from voidFrom on, and all other histories, no
 // longer count. A replaced release ends when its image is revoked under another tag, but a current one does not. So
-// movedTags also returns the revocations that keep such releases invalid once their tags return to them.
+// movedTags also returns the revocations that keep such releases invalid once their tags return to them. It leaves alone
+// the repositories in isRevived, where the user drops a tag's revocation.
 func (signer *Signer) movedTags(
-	ctx context.Context, voidFrom uint64,
+	ctx context.Context, voidFrom uint64, isRevived map[string]bool,
 ) (moved []api.MovedTag, revocations []ledger.Statement, _ error) {
 	l, me := signer.deps.Ledger, signer.deps.Me.ID
 	var logged []*ledger.Entry
@@ -51,7 +52,8 @@ func (signer *Signer) movedTags(
 			if err := errors.Join(standsErr, err); err != nil {
 				return nil, nil, err
 			}
-			if revoked != "" && !isRevokedItself && !isHandled[name] {
+			wasRevoked := revoked != "" && !isRevived[to.Release.Repo] && (isRevokedItself || !hasValidTag(l, after, to.Release))
+			if wasRevoked && !isRevokedItself && !isHandled[name] {
 				revocations = append(revocations, &ledger.Revoke{
 					Repo:      to.Release.Repo,
 					Tag:       to.Release.Tag,
@@ -66,11 +68,24 @@ func (signer *Signer) movedTags(
 				To:           to.Release.Image.Digest.String(),
 				OtherHistory: i > 0,
 				Local:        slices.ContainsFunc(held, func(h store.Held) bool { return h.Root.Digest == from }),
-				WasRevoked:   revoked != "",
+				WasRevoked:   wasRevoked,
 			})
 		}
 	}
 	return moved, revocations, nil
+}
+
+// hasValidTag reports whether one of the releases in current is a valid one of r's image, in r's repository.
+func hasValidTag(l *ledger.Ledger, current map[string]*ledger.Entry, r *ledger.Release) bool {
+	for _, e := range current {
+		if e.Release.Repo != r.Repo || e.Release.Image.Digest != r.Image.Digest {
+			continue
+		}
+		if revoked, err := l.Stands(e); err == nil && revoked == "" {
+			return true
+		}
+	}
+	return false
 }
 
 func entriesBefore(sorted []*ledger.Entry, index uint64) []*ledger.Entry {

@@ -13,7 +13,9 @@ import (
 
 	"github.com/dockchains/dockchain/internal/filesys"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
+	"github.com/dockchains/dockchain/node/upkeep/healing"
 )
 
 // withDataDir calls use with an offline node.
@@ -50,6 +52,20 @@ func TestLinkToMissingDisk(t *testing.T) {
 	_, err := OpenOffline(Config{Home: home, WorkBits: -1}, slog.New(slog.DiscardHandler))
 	if err == nil || !strings.Contains(err.Error(), "networks is a link to unmounted") {
 		t.Errorf("got %v", err)
+	}
+}
+
+// Version 2027-01-05 repairs the database in the same way, but does not know db.required.
+func TestRepairedDatabaseIsStillTheRequiredOne(t *testing.T) {
+	t.Parallel()
+	home, log := t.TempDir(), slog.New(slog.DiscardHandler)
+	withDataDir(t, home, func(n *Node) error { return n.primary.Store.UnmarkPureCache() })
+	damaged := os.WriteFile(filepath.Join(home, "db", "records", "MANIFEST"), make([]byte, 64), 0o600)
+	if err := errors.Join(damaged, store.Repair(filepath.Join(home, "db"), log)); err != nil {
+		t.Fatal(err)
+	}
+	if err := healing.In(home, log).CheckMounted(); err != nil {
+		t.Error(err)
 	}
 }
 

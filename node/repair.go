@@ -60,14 +60,15 @@ func repairNetwork(cfg Config, acceptDoubts bool, log *slog.Logger) (r RepairRep
 	if err := cmp.Or(datadir.CheckComplete(cfg.Home), datadir.CheckLinks(cfg.Home)); err != nil {
 		return r, err
 	}
-	if err := healing.In(cfg.Home, log).GuardCopiedKeeper(); err != nil {
+	dir := healing.In(cfg.Home, log)
+	if err := dir.GuardCopiedKeeper(); err != nil {
 		return r, err
 	}
-	wasUnmounted := healing.In(cfg.Home, log).CheckMounted() != nil
+	wasUnmounted, isOther := dir.CheckMounted() != nil, dir.HasOtherDatabase()
 	if err := store.Repair(cfg.DBDir(), log); err != nil {
 		return r, err
 	}
-	if err := healing.In(cfg.Home, log).RequireDatabase(false); err != nil { // opening it makes it the required one
+	if err := dir.AcceptDatabase(isOther); err != nil {
 		return r, err
 	}
 	lost, err := loss.Read(cfg.DBDir())
@@ -85,7 +86,7 @@ func repairNetwork(cfg Config, acceptDoubts bool, log *slog.Logger) (r RepairRep
 		if err != nil || !acceptDoubts {
 			return err
 		}
-		return healing.In(cfg.Home, log).AcceptDoubts()
+		return dir.AcceptDoubts()
 	})
 	r.Repaired = wasUnmounted || lost.Stage == loss.Found
 	return r, err

@@ -20,7 +20,7 @@
 //
 // The package has these files in a data directory:
 //
-//	db.required    exists while the node is more than a cache, and has the text of db/records/id
+//	db.required    exists while the node is more than a cache, and has the text of db/records/instance/id
 //	healed         the report of the last loss, as one line
 //	unclaimed      the digests of content whose records were lost, one on each line
 //	NAME.damaged   a key or token that was replaced

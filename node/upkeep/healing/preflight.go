@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/dockchains/dockchain/internal/durable"
@@ -12,10 +13,12 @@ import (
 	"github.com/dockchains/dockchain/node/author/keeperstate"
 	"github.com/dockchains/dockchain/node/store"
 	"github.com/dockchains/dockchain/node/store/damage"
+	"github.com/dockchains/dockchain/node/store/loss"
 )
 
-// While the node is more than a cache, these two files have the same random text.
-const databaseRequiredFile, databaseIDFile = "db.required", "db/records/id"
+// While the node is more than a cache, these two files have the same random text. The second has a folder of its own,
+// because a repair sets aside all files of db/records, also in version 2027-01-05.
+const databaseRequiredFile, databaseIDFile = "db.required", "db/records/instance/id"
 
 // CheckMounted returns an error if the node was more than a cache, and its database's folder is now empty, like a mount
 // point without its disk, or has another database. It changes nothing, and needs no lock.
@@ -25,12 +28,12 @@ func (d Dir) CheckMounted() error {
 			return d.emptyFolderError(name, "To go on without the records, run "+d.command("repair"))
 		}
 	}
-	if len(d.read(databaseRequiredFile)) == 0 || !d.has("db/records") || d.isRequiredDatabase() {
+	if !d.HasOtherDatabase() {
 		return nil
 	}
 	return &damage.Error{
 		Path:  d.path("db"),
-		Cause: errors.New("it is not the database that the node used last, so a disk may have been mounted over that one"),
+		Cause: errors.New("it is not the database that the node used last; a disk may have been mounted over that one"),
 		Fix: "nothing was deleted. To save the newest pushes and pins, unmount that disk, and copy them from the node. " +
 			"To go on with this database, run " + d.command("repair"),
 	}
@@ -46,11 +49,36 @@ func (d Dir) RequireDatabase(isRequired bool) error {
 		return nil
 	}
 	if len(d.read(databaseIDFile)) == 0 {
+		if err := os.MkdirAll(filepath.Dir(d.path(databaseIDFile)), 0o700); err != nil {
+			return err
+		}
+		if err := durable.SyncDir(d.path("db/records")); err != nil {
+			return err
+		}
 		if err := durable.Write(d.path(databaseIDFile), []byte(rand.Text()+"\n"), 0o600); err != nil {
 			return err
 		}
 	}
 	return durable.Write(d.path(databaseRequiredFile), d.read(databaseIDFile), 0o600)
+}
+
+// AcceptDatabase goes on with the present database. If isOther is set, any record may be lost.
+func (d Dir) AcceptDatabase(isOther bool) error {
+	if isOther {
+		previous, err := loss.Read(d.path("db"))
+		if err != nil {
+			return err
+		}
+		if err := (loss.Loss{Stage: loss.Found, Set: loss.All()}).After(previous).Write(d.path("db")); err != nil {
+			return err
+		}
+	}
+	return d.RequireDatabase(false) // opening it makes it the required one
+}
+
+// HasOtherDatabase reports whether db/ has a database, but not the one that the node needs.
+func (d Dir) HasOtherDatabase() bool {
+	return len(d.read(databaseRequiredFile)) > 0 && d.hasFiles("db/records") && !d.isRequiredDatabase()
 }
 
 func (d Dir) isRequiredDatabase() bool {

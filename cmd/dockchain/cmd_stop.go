@@ -27,7 +27,7 @@ In a job, so are all pushes that no published image contains or has attached.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return runStop(cmd.Context(), g) },
 	}
-	return declare(cmd, onWholeNode, signsNothing, traits{acceptsAnyNode: true})
+	return declare(cmd, onWholeNode, signsNothing, traits{acceptsAnyNode: true, allowsBadConfig: true})
 }
 
 // stopResult is the JSON output of the stop command.
@@ -47,6 +47,8 @@ func runStop(ctx context.Context, g *global) error {
 	res := stopResult{Home: g.home, Stopped: err == nil}
 	line := "stopped the node of " + g.home
 	switch {
+	case err != nil && g.configErr != nil: // the file may name another data directory
+		return g.configErr
 	case errors.Is(err, api.ErrNotRunning) && !errors.Is(err, errRootNode) && !errors.Is(err, errUserNodeStopped):
 		line = "no node is running with " + g.home
 	case err != nil:

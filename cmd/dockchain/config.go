@@ -143,8 +143,8 @@ func (g *global) applySettings(cmd *cobra.Command) error {
 
 // readConfig reads the configuration file. named is true if the user chose the file with --config.
 //
-// The default file may be missing. If it is unknown whether it exists, for example because HOME belongs to another
-// user, readConfig warns once and goes on. A file that exists must be readable, because it may name a private network.
+// The default file may be missing. If its path is obstructed, for example because HOME belongs to another user,
+// readConfig warns once and goes on. The user's own file must be readable, because it may name a private network.
 func (g *global) readConfig(named bool) (fileConfig, error) {
 	var c fileConfig
 	path := g.config
@@ -158,7 +158,7 @@ func (g *global) readConfig(named bool) (fileConfig, error) {
 	path = g.expandPath(path)
 	text, _, err := readConfigFile(path)
 	if _, unreadable := errors.AsType[*fs.PathError](err); unreadable {
-		if info, statErr := os.Stat(path); named || (statErr == nil && !info.IsDir()) {
+		if named || isOwnFile(path) {
 			return c, fmt.Errorf("reading the configuration: %w", err)
 		}
 		if !errors.Is(err, fs.ErrNotExist) && g.configSkipped == nil {
@@ -175,6 +175,15 @@ func (g *global) readConfig(named bool) (fileConfig, error) {
 	}
 	c.path = path
 	return c, nil
+}
+
+// isOwnFile reports whether path is a file or a link, or may be one in a folder that the user can see but not enter.
+func isOwnFile(path string) bool {
+	info, err := os.Lstat(path)
+	if errors.Is(err, fs.ErrPermission) {
+		return pathExists(filepath.Dir(path))
+	}
+	return err == nil && !info.IsDir()
 }
 
 // readConfigFile returns a file's text, in UTF-8 with \n line endings, and its bytes. Errors name the file.

@@ -62,6 +62,15 @@ func TestExistingConfigurationMustBeReadable(t *testing.T) {
 	if code == 0 || !strings.Contains(stderr, "config.toml") {
 		t.Errorf("exit code %d, want an error that names the file: %s", code, stderr)
 	}
+
+	home := t.TempDir()
+	writeFile(t, filepath.Join(home, "dockchain", "trust.toml"), "")
+	if err := os.Symlink("unmounted", filepath.Join(home, "dockchain", "config.toml")); err != nil {
+		t.Fatal(err)
+	}
+	if code, _, _ := executeIn(t.Context(), map[string]string{"XDG_CONFIG_HOME": home}, "version"); code == 0 {
+		t.Error("a link to nowhere counts as no file")
+	}
 }
 
 // At the default path, a missing file is no warning, and a malformed one is an error.

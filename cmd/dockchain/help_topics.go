@@ -193,8 +193,8 @@ Other commands use a setting only for a flag that means the same, such as doctor
 
 The configuration file is the one that --config or $DOCKCHAIN_CONFIG names, else
 $XDG_CONFIG_HOME/dockchain/config.toml, where $XDG_CONFIG_HOME defaults to ~/.config. It is TOML,
-and unknown keys are errors. The file must be readable. If the default file's folder is not,
-commands warn and continue without it.
+and unknown keys are errors. The file must be readable. If the default file's folder is out of
+reach, commands warn and continue without it.
 
 The data directory is the one that --home or $DOCKCHAIN_HOME names, else
 $XDG_DATA_HOME/dockchain, where $XDG_DATA_HOME defaults to ~/.local/share. If none is named and

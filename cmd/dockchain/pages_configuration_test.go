@@ -28,7 +28,7 @@ func configurationPage(t *testing.T) string {
 			"`DOCKCHAIN_CONFIG` names. It is TOML, and unknown keys are errors. [`dockchain run`](commands.md#dockchain-run)\n"+
 			"reads it when it starts. A complete example:",
 		fenced("toml", string(example)),
-		"The file must be readable. If the default file's folder is not, as when `HOME` belongs to another user, commands print\n"+
+		"The file must be readable. If its folder is out of reach, as when `HOME` belongs to another user, commands print\n"+
 			"a warning and continue without it.",
 		"Other commands use a key or variable only for a flag that means the same as that of `run`. For example, `registry`\n"+
 			"also sets `doctor --registry`, but `site` does not set `status --site`.",

@@ -5,6 +5,8 @@ package doctor
 import (
 	"cmp"
 	"context"
+	"errors"
+	"io/fs"
 	"slices"
 	"time"
 
@@ -169,6 +171,9 @@ func overrule(lines, problems []Line) []Line {
 }
 
 func checkConfig(_ context.Context, p *Patient) []Line {
+	if _, isUnreadable := errors.AsType[*fs.PathError](p.ConfigErr); isUnreadable {
+		return fail("config", "the configuration file cannot be read", p.ConfigErr.Error(), "make it readable, or remove it")
+	}
 	if p.ConfigErr != nil {
 		return fail("config", "the configuration has an error", p.ConfigErr.Error(), "correct the line named above; dockchain help environment lists the keys")
 	}

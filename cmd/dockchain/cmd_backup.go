@@ -128,9 +128,9 @@ func (j backupJob) writeFiles(ctx context.Context, file string) error {
 		return fmt.Errorf("writing a backup: %w", err)
 	}
 	problems := []error{j.g.checkBackupComplete(b.Summary, j.images, j.g.network)}
-	extension := filepath.Ext(file)
+	j.force = true // these belong to file, and may be left from a job that has renamed it
 	for _, name := range b.further {
-		further, err := j.writeFile(ctx, strings.TrimSuffix(file, extension)+".network-"+name+extension, name)
+		further, err := j.writeFile(ctx, networkFile(file, name), name)
 		if err != nil {
 			problems = append(problems, fmt.Errorf("%w: writing the backup of the network %s: %v", errPartial, name, err))
 			continue
@@ -142,6 +142,14 @@ func (j backupJob) writeFiles(ctx context.Context, file string) error {
 		return err
 	}
 	return errors.Join(problems...)
+}
+
+// networkFile returns the name for the backup of a further network that goes with file.
+func networkFile(file, network string) string {
+	if base, ok := strings.CutSuffix(file, ".age"); ok {
+		return base + ".network-" + network + ".age"
+	}
+	return file + ".network-" + network
 }
 
 // writeFile writes the backup of one network to file. It keeps the previous one if that may have lost data.

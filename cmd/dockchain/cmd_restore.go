@@ -77,7 +77,9 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 		defer f.Close()
 		from = f
 	}
-	if all, _ := membership.NetworksIn(g.home); g.network != "" && !datadir.IsNew(g.home) && len(all) > 0 && all[0].Name != g.network { // restore a secondary network
+	all, _ := membership.NetworksIn(g.home)
+	isSecondary := g.network != "" && !datadir.IsNew(g.home) && len(all) > 0 && all[0].Name != g.network
+	if isSecondary {
 		if !api.IsMemberName(g.network) {
 			return &usageError{err: fmt.Errorf("--network %s: no private network has such a name", g.network), command: cmd.CommandPath()}
 		}
@@ -103,6 +105,10 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 	s, err := restoreBackup(cmd.Context(), from, passphrase, g.home, o.nobodyElse)
 	if err != nil {
 		return fmt.Errorf("restoring %s: %w", file, err)
+	}
+	if isSecondary && !pathExists(filepath.Join(g.home, datadir.InvitationFile)) {
+		err := fmt.Errorf("%s is not the backup of a private network such as %s; nothing was restored", file, g.network)
+		return errors.Join(err, datadir.Remove(g.home))
 	}
 	r := restoreResult{Home: g.home, Asks: !o.nobodyElse, Summary: s}
 	if r.Settings, err = g.installConfig(); err != nil {

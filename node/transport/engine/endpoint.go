@@ -45,7 +45,11 @@ func Find() (Place, error) {
 		name = currentContext()
 	}
 	if name != "" && name != "default" {
-		return contextEndpoint(name)
+		p, err := contextEndpoint(name)
+		if err != nil {
+			return p, installedError{err}
+		}
+		return p, nil
 	}
 	p, err := At(client.DefaultDockerHost)
 	p.Chosen = false
@@ -232,8 +236,9 @@ func (p Place) Open(ctx context.Context) (*Engine, error) {
 		return nil, fmt.Errorf("%w at %s: %w", ErrNoEngine, p, err)
 	}
 	e, err := connect(ctx, " at "+p.String(), opts...)
-	if err != nil && p.Context != "" {
-		return nil, contextError{err}
+	isRootless := p.Host == "unix://"+filepath.Join(runtimeDir(), "docker.sock")
+	if err != nil && (p.Context != "" || isRootless) {
+		return nil, installedError{err}
 	}
 	return e, err
 }

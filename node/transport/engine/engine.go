@@ -83,16 +83,17 @@ func connect(ctx context.Context, at string, opts ...client.Opt) (_ *Engine, err
 	return &Engine{api: api, fallback: &transport.Fallback{}}, nil
 }
 
-// A contextError is the failure to reach the Engine of a docker context.
-type contextError struct{ error }
+// An installedError is the failure to reach an Engine that somebody has installed: that of a docker context, or rootless
+// Docker.
+type installedError struct{ error }
 
-func (e contextError) Unwrap() error { return e.error }
+func (e installedError) Unwrap() error { return e.error }
 
 // IsDown reports whether err, from [Open] or [Place.Open], leaves open that there is an Engine with images. Only a
-// missing socket or an unknown host shows that there is none, unless a context names it. Docker Desktop and rootless
-// Docker install a context, and remove their socket when they stop.
+// missing socket or an unknown host shows that there is none, unless it is known to be installed. Docker Desktop and
+// rootless Docker remove their socket when they stop.
 func IsDown(err error) bool {
-	if _, ok := errors.AsType[contextError](err); ok {
+	if _, ok := errors.AsType[installedError](err); ok {
 		return true
 	}
 	if lookup, ok := errors.AsType[*net.DNSError](err); ok {

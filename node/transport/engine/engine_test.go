@@ -66,6 +66,19 @@ func TestStoppedContextIsDown(t *testing.T) {
 	}
 }
 
+func TestRootlessDockerAndUnknownContextAreDown(t *testing.T) {
+	dir := t.TempDir()
+	t.Setenv("XDG_RUNTIME_DIR", dir)
+	t.Setenv("DOCKER_CONFIG", dir)
+	t.Setenv("DOCKER_CONTEXT", "mistyped")
+	for _, host := range []string{"unix://" + dir + "/docker.sock", ""} {
+		t.Setenv("DOCKER_HOST", host)
+		if _, err := Open(t.Context()); !IsDown(err) {
+			t.Errorf("with DOCKER_HOST=%q, Open = %v; want an Engine that is down", host, err)
+		}
+	}
+}
+
 func TestLoadResult(t *testing.T) {
 	t.Parallel()
 	for answer, want := range map[string]string{

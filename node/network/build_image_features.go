@@ -74,6 +74,7 @@ func (n *Network) buildImageFeatures() (err error) {
 		Releases:     n.Store,
 		Shares:       n.Catalog.Shares,
 		Inventory:    n.Inventory,
+		Network:      n.nameInCommands,
 		Tags:         n.Ledger.Tags,
 		FrozenReason: n.Reader.FrozenReason,
 		Standing:     n.Rater.Of,

@@ -110,6 +110,17 @@ func (n *Network) PrivateName() string {
 	return n.private.LocalName
 }
 
+// nameInCommands returns the value of --network that selects n, or "" if the node has no other network.
+func (n *Network) nameInCommands() string {
+	if n.opts.RegistryPrefix != "" {
+		return n.opts.RegistryPrefix
+	}
+	if all, _ := membership.NetworksIn(n.cfg.Home); len(all) > 1 { // commands report the error
+		return all[0].Name
+	}
+	return ""
+}
+
 // State returns n's membership state, peer count and addresses in its network.
 func (n *Network) State() api.Network {
 	s := api.Network{Name: n.cfg.Network, State: members.StateOpen}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/dockchains/dockchain/internal/iolock"
@@ -97,7 +96,7 @@ func (n *News) runningInventory(ctx context.Context) (inventory, error) {
 }
 
 // InNetwork adapts notification i from the named network for display outside that network. It prefixes the image names
-// with "network/" and adds --network to the suggested dockchain commands.
+// with "network/". Its command names the network already.
 func InNetwork(i api.NewsItem, network string) api.NewsItem {
 	i.Ref = network + "/" + i.Ref
 	if i.Newer != "" {
@@ -106,12 +105,5 @@ func InNetwork(i api.NewsItem, network string) api.NewsItem {
 	if i.Newest != "" {
 		i.Newest = network + "/" + i.Newest
 	}
-	commands := strings.Split(i.Command, commandSeparator)
-	for at, c := range commands {
-		if strings.HasPrefix(c, "dockchain ") {
-			commands[at] += " --network " + network
-		}
-	}
-	i.Command = strings.Join(commands, commandSeparator)
 	return i
 }

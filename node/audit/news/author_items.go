@@ -40,7 +40,7 @@ func (n *News) authorItem(ctx context.Context, repo seed.Repo, list []*localImag
 		i := n.revokedItem(repo, revoked, revoked[0].replacements(tags))
 		isNewer := func(h *localImage) bool { return i.Newer == n.refOf(repo, h.tag) }
 		if len(i.RunsAs) == 0 && n.hasImage(revoked[0].image) && slices.ContainsFunc(list, isNewer) {
-			i.Command = "dockchain rm " + i.Ref // the newer one is here, and nobody runs this one
+			i.Command = n.command("rm " + i.Ref) // the newer one is here, and nobody runs this one
 		}
 		return i, nil
 	}
@@ -174,7 +174,7 @@ func (n *News) revokedItem(repo seed.Repo, revoked []imageStatus, newer []string
 	default:
 		others = fmt.Sprintf("so are %d others that you have", len(revoked)-1)
 	}
-	i.Text, i.Command = sentence(why, others, i.runningText()), "dockchain search "+repo.Name
+	i.Text, i.Command = sentence(why, others, i.runningText()), n.command("search "+repo.Name)
 	if len(newer) > 0 {
 		i.Newer = n.refOf(repo, newer[0])
 		i.Command = n.updateCommand(repo, first.image, newer[0])

@@ -39,6 +39,8 @@ type Deps struct {
 	Shares    shareFinder
 	Inventory imageFinder
 
+	// Network returns the name that commands need to reach this network, or "" if the node has no other. It may be nil.
+	Network func() string
 	// Tags returns up to limit tags of a repository. after is the last tag of the previous page, or "".
 	Tags func(author ledger.AuthorID, repo, after string, limit int) ([]ledger.Tag, error)
 	// FrozenReason returns why an author's log is frozen, or "" if it is not.

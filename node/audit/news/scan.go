@@ -104,7 +104,7 @@ func (n *News) addFrozen(frozen map[ledger.AuthorID]*item, repo seed.Repo, list 
 		}
 		i = &item{NewsItem: api.NewsItem{
 			Kind: api.NewsFrozen, Ref: n.refOf(repo, list[0].tag), Digest: list[0].digest(), Reason: why, RunsAs: runs,
-			Command: "dockchain author show " + n.deps.Names.NameOf(repo.Author),
+			Command: n.command("author show " + n.deps.Names.NameOf(repo.Author)),
 		}, subject: string(repo.Author), dedupKey: why}
 		frozen[repo.Author] = i
 	}

@@ -50,12 +50,18 @@ func (b *inventoryBuilder) clientNames(name string, repo seed.Repo, runs []strin
 	return []clientName{c}
 }
 
-const commandSeparator = " && "
+// command returns a command of dockchain for this network. Another one may have other images under the same names.
+func (n *News) command(words string) string {
+	if n.deps.Network == nil || n.deps.Network() == "" {
+		return "dockchain " + words
+	}
+	return "dockchain " + words + " --network " + n.deps.Network()
+}
 
 // updateCommand returns a shell command that gives Docker the release repo:tag, under the names that it uses for the
 // older image h. If containers run h, only their names count.
 func (n *News) updateCommand(repo seed.Repo, h *localImage, tag string) string {
-	fetchCommand := "dockchain fetch " + n.refOf(repo, tag)
+	fetchCommand := n.command("fetch " + n.refOf(repo, tag))
 	var commands []string
 	for _, c := range h.names {
 		if len(h.containers) > 0 && !c.isRunning {
@@ -78,5 +84,5 @@ func (n *News) updateCommand(repo seed.Repo, h *localImage, tag string) string {
 		return fetchCommand + " --load"
 	}
 	slices.Sort(commands)
-	return strings.Join(slices.Compact(commands), commandSeparator)
+	return strings.Join(slices.Compact(commands), " && ")
 }

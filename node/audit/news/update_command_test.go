@@ -52,10 +52,10 @@ func TestCommandForLoadedName(t *testing.T) {
 	}
 }
 
-func TestInNetworkLeavesDockersCommand(t *testing.T) {
+func TestCommandNamesNetwork(t *testing.T) {
 	t.Parallel()
-	got := InNetwork(api.NewsItem{Command: "dockchain fetch a/b:1 --load && docker pull c.example/b:1"}, "acme").Command
-	if want := "dockchain fetch a/b:1 --load --network acme && docker pull c.example/b:1"; got != want {
+	n := &News{deps: Deps{Network: func() string { return "acme" }}}
+	if got, want := n.command("rm a/b:1"), "dockchain rm a/b:1 --network acme"; got != want {
 		t.Errorf("command = %q, want %q", got, want)
 	}
 }

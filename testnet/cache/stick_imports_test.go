@@ -231,6 +231,27 @@ func TestImportKeepsReleaseThatStillHasTag(t *testing.T) {
 	})
 }
 
+func TestImportTakesMovedTagFromPin(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		office := w.Site(1, world.NoSecret)[0]
+		version := office.Publish("app:1.0", 1000)
+		latest := office.PublishImage("app:latest", version.Layout)
+		first := writeStick(t, office, "", version.Name, latest.Name)
+		office.Publish("app:latest", 1000)
+		second := writeStick(t, office, "", latest.Name)
+		m := closedSite(w, office, 1)[0]
+		readStick(t, m, first, false)
+		readStick(t, m, second, false)
+		if err := m.API().Unpin(t.Context(), version.Name); err != nil {
+			t.Fatal(err)
+		}
+		if left, err := m.API().Pins(t.Context()); err != nil || len(left.Pins) != 1 {
+			t.Errorf("the pins are %+v, %v; want only the new latest", left.Pins, err)
+		}
+	})
+}
+
 func TestAnotherNodeAddsToStick(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		w := world.New(t)

@@ -61,11 +61,12 @@ func (pn *Pinner) UnpinName(name string, root digest.Digest) error {
 	return pn.dropNames(root, tag)
 }
 
-// UnpinNames removes the names that matches accepts from all pins, except followed names. It returns the pins that have
-// ended, as NAME:TAG@DIGEST.
-func (pn *Pinner) UnpinNames(matches func(name string, root digest.Digest) bool) (ended []string, _ error) {
+// UnpinNames removes the names that matches accepts from all pins, except followed names. isOnly says that the pin has no
+// other name. UnpinNames returns the pins that have ended, as NAME:TAG@DIGEST.
+func (pn *Pinner) UnpinNames(matches func(name string, root digest.Digest, isOnly bool) bool) (ended []string, _ error) {
 	_, err := pn.dropSelected(func(rec pinRecord) pinNames {
-		names := slices.DeleteFunc(rec.names.explicit(), func(n pinName) bool { return !matches(n.text, rec.Digest) })
+		stays := func(n pinName) bool { return !matches(n.text, rec.Digest, len(rec.names) == 1) }
+		names := slices.DeleteFunc(rec.names.explicit(), stays)
 		if len(names) > 0 && len(names) == len(rec.names) {
 			tag, _, _ := strings.Cut(pn.displayNames(rec)[0], "@")
 			ended = append(ended, tag+"@"+rec.Digest.String())

@@ -24,14 +24,14 @@ func (im *importing) unpinReplaced(ctx context.Context, c Contents, isIncomplete
 			replacements[tag] = img
 		}
 	}
-	unpinned, err := im.deps.Pinner.UnpinNames(func(name string, root digest.Digest) bool {
+	unpinned, err := im.deps.Pinner.UnpinNames(func(name string, root digest.Digest, isOnly bool) bool {
 		tag, _, isLabel := strings.Cut(name, "@")
 		img, isReplaced := replacements[tag]
 		if !isReplaced || im.isNamed[tag+"@"+root.String()] {
 			return false
 		}
 		if img.isRelease() {
-			return !im.hasCurrentTag(ctx, img, root)
+			return !isOnly || !im.hasCurrentTag(ctx, img, root)
 		}
 		ref := img.ref()
 		ref.Tag = image.ReferrersTag(root)

@@ -112,6 +112,34 @@ func (q *Quotas) evict(ctx context.Context, author ledger.AuthorID) error {
 		return nil
 	}
 	q.markPartial()
+	if err := q.remove(ctx, author); err != nil {
+		return err
+	}
+	q.State.evicted.Add(1)
+	q.log.Debug("log evicted to free space", "author", author)
+	return nil
+}
+
+// Discard deletes a log that was fetched only to look for a claim, unless it is in use.
+func (q *Quotas) Discard(ctx context.Context, author ledger.AuthorID) error {
+	unlock, err := q.LogLock.Lock(ctx, string(author))
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	release, err := q.deps.Catalog.reindexLock.Lock(ctx, string(author))
+	if err != nil {
+		return err
+	}
+	defer release()
+	if q.IsInUse(author) {
+		return nil
+	}
+	return q.remove(ctx, author)
+}
+
+// remove deletes author's log and the data derived from it. The caller holds both of its locks.
+func (q *Quotas) remove(ctx context.Context, author ledger.AuthorID) error {
 	ctx = context.WithoutCancel(ctx)
 	if err := q.deps.Index.Forget(author); err != nil {
 		return err
@@ -127,8 +155,6 @@ func (q *Quotas) evict(ctx context.Context, author ledger.AuthorID) error {
 	q.State.inventory.Remove(string(author))
 	q.deps.Validator.pruneRejectedHead(author)
 	q.deps.Validator.InvalidateAuthor(author)
-	q.State.evicted.Add(1)
-	q.log.Debug("log evicted to free space", "author", author)
 	return nil
 }
 

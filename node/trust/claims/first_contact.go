@@ -65,7 +65,8 @@ func (n *Names) awaitContact(ctx context.Context, domain string) {
 }
 
 // contact checks the proof of domain, and fetches from there the log of the author whom it names. She will be confined,
-// unless the user has her images already.
+// unless the user has her images already. If she does not claim domain, it stays a registry, and her log goes again. With
+// that log, the node would take the registry's images for her releases, and seed them.
 func (n *Names) contact(ctx context.Context, domain string) {
 	r := n.deps.Resolver
 	wasConfined := r.Confined()
@@ -76,7 +77,14 @@ func (n *Names) contact(ctx context.Context, domain string) {
 		r.update(domain, func(name *nameState) { name.isFromHeader = false })
 		r.Release(name.HostAuthor)
 	}
+	hadLog := name.HostAuthor == "" || n.deps.Syncer.LocalSize(ctx, name.HostAuthor) > 0
 	n.fetchFromHost(ctx, name)
+	if author, _ := r.resolve(domain); hadLog || author != "" || n.deps.Syncer.LocalSize(ctx, name.HostAuthor) == 0 {
+		return
+	}
+	if err := n.deps.Quotas.Discard(ctx, name.HostAuthor); err != nil {
+		n.log.Warn("cannot delete the log of a host's author", "host", domain, "err", err)
+	}
 }
 
 // fetchFromHost fetches the log of the author in the proof of name from its host, if a node serves her images there.

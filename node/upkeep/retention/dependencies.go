@@ -25,6 +25,7 @@ import (
 // A nameResolver parses the names that users type. [authorlog.Catalog] implements it.
 type nameResolver interface {
 	Normalize(text string) string
+	HostedName(name string) (_ string, isForeign bool)
 	ResolveAuthor(name string) (ledger.AuthorID, error)
 	ParseTarget(text string) (authorlog.Target, error)
 	MovedTarget(text string) (authorlog.Target, error)

@@ -57,6 +57,7 @@ func (pn *Pinner) parseFollow(name string) (key string, err error) {
 	if pn.deps.Puller.IsThirdParty(name) {
 		return parseFollowedTag(name)
 	}
+	name, _ = pn.deps.Catalog.HostedName(name)
 	ref, err := image.ParseRef(name)
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", api.ErrBadRequest, err)

@@ -197,13 +197,17 @@ func (pn *Pinner) checkTag(ctx context.Context, key string) (checked time.Time, 
 // followAsRelease replaces the follow of key, whose registry has become an author's name, with that of her tag. The
 // earlier pin stays until her release is pinned.
 func (pn *Pinner) followAsRelease(ctx context.Context, key string) error {
-	isLoaded := pn.deps.Loads.describe(key, "") != nil
-	pin, err := pn.pinFollowed(ctx, api.PinRequest{Target: key, Follow: true, Load: isLoaded}, nil)
-	if err != nil {
-		return err
-	}
-	if pin.Digest == "" {
-		return fmt.Errorf("%w: %s has no valid release", api.ErrNotFound, key)
+	f, _ := pn.deps.PinState.Pins.followed(key)
+	earlier, _ := pn.deps.PinState.Pins.pin(f.Digest)
+	req := api.PinRequest{Target: key, Follow: true, Load: pn.deps.Loads.describe(key, "") != nil}
+	for _, req.Platform = range earlier.platforms.each() {
+		pin, err := pn.pinFollowed(ctx, req, nil)
+		if err != nil {
+			return err
+		}
+		if pin.Digest == "" {
+			return fmt.Errorf("%w: %s has no valid release", api.ErrNotFound, key)
+		}
 	}
 	if err := pn.unfollow(key); err != nil {
 		return err

@@ -81,6 +81,8 @@ func TestOneName(t *testing.T) {
 				carol.types(pull(name), 0)
 				carol.types("dockchain verify -o json "+host+"/"+name, 0, id, confined)
 			}
+			carol.types("dockchain pin --follow "+host+"/alice/team/tool:1", 0)
+			carol.types("dockchain unpin "+host+"/alice/team/tool:1", 0)
 			carol.types(pull("bob/app:1"), 0)
 			if out, _ := carol.command("dockchain verify -o json " + host + "/bob/app:1").CombinedOutput(); strings.Contains(string(out), id) {
 				t.Errorf("Bob's image has Alice's verdict: %s", out)
@@ -151,9 +153,9 @@ func TestOneNameBeginsAsRegistry(t *testing.T) {
 	alice := l.userAt(place, "--reach", "public", "--peer", "/ip4/0.0.0.0/tcp/4747",
 		"--guests", host, "--guests-cert", l.dir+"/cert.pem", "--guests-key", l.dir+"/key.pem")
 	seed := uint64(4800)
-	publish := func(name string) *testnet.Layout {
+	publish := func(name string, platforms ...string) *testnet.Layout {
 		seed++
-		img := fixture.TinyImage(seed).Lay(t)
+		img := testnet.Image{Seed: seed, Layers: []int64{100}, Platforms: platforms}.Lay(t)
 		alice.publish(name, img)
 		return img
 	}
@@ -166,17 +168,23 @@ func TestOneNameBeginsAsRegistry(t *testing.T) {
 	}
 	bob := l.user("--find-peers=true", "--relay=false", "--follow-every", "1m", "--bootstrap", alice.addr())
 	old, pinned := publish("moved:1"), publish("pinned:1")
-	publish("followed:latest")
+	publish("followed:latest", "linux/arm64", "linux/s390x")
 	bob.types("dockchain alias add alice "+alice.publish("other:1", pinned).Author, 0)
 	bob.pull(host+"/moved", "1", old)
 	bob.types("dockchain pin "+host+"/pinned:1", 0)
 	bob.types("dockchain pin alice/pinned:1", 0)
-	bob.types("dockchain pin --follow "+host+"/followed:latest", 0)
+	bob.types("dockchain pin --follow "+host+"/followed:latest --platform linux/arm64", 0)
 	followed := time.Now()
 	bob.fetch(alice.publish("moved:1", fixture.TinyImage(4820).Lay(t)).Magnet, fixture.TinyImage(4820).Lay(t), nil)
 
+	// Dave has no peers. An unclaimed host must not make him keep her log, and with it seed what he pulls.
+	dave := l.user("--find-peers=true", "--relay=false")
+	dave.pull(host+"/pinned", "1", pinned)
+	dave.types("dockchain pin "+host+"/pinned:1", 0)
+	dave.types("dockchain rm --yes "+host+"/pinned:1", 0, "freed")
+
 	alice.types("dockchain author claim "+host, 0)
-	next := publish("followed:latest")
+	next, fresh := publish("followed:latest", "linux/arm64", "linux/s390x"), publish("fresh:1")
 	bob.awaits("dockchain verify -o json "+host+"/pinned:1", `"accepted": true`)
 	bob.types("dockchain rm "+host+"/moved:1", 0, host+"/moved:1")
 	lists(bob, "images", host+"/moved:1", false)
@@ -186,12 +194,15 @@ func TestOneNameBeginsAsRegistry(t *testing.T) {
 
 	// The pull that makes the first contact leaves a record of the registry beside the release.
 	carol := l.user("--find-peers=true", "--relay=false")
-	carol.pull(host+"/followed", "latest", next)
-	carol.types("dockchain rm "+host+"/followed:latest", 0, "freed")
-	lists(carol, "images", "followed", false)
+	carol.pull(host+"/fresh", "1", fresh)
+	carol.types("dockchain rm "+host+"/fresh:1", 0, "freed")
+	lists(carol, "images", "fresh", false)
 
 	time.Sleep(time.Minute - time.Since(followed)) // the shortest interval of a follow
 	bob.awaits("dockchain pin ls -o json", next.Root.Digest.String())
+	if out, _ := bob.command("dockchain pin ls").CombinedOutput(); !strings.Contains(string(out), "linux/arm64") {
+		t.Errorf("the follow has lost its platform:\n%s", out)
+	}
 }
 
 // seededTo returns the torrents of img and its blobs for which holder answers the handshake of a client at p.

@@ -38,9 +38,10 @@ func newLedgerVerifyCommand(g *global) command {
 	cmd := &cobra.Command{
 		Use:   "verify FILE [IMAGE]",
 		Short: "Check a proof offline",
-		Long: `Check a proof offline, without a node. FILE is the output of dockchain ledger prove in any of its
-formats; - is standard input. If the proof is invalid, the exit code is 12. A proof cannot show
-what an author said after its checkpoint. Its dates mean "not later than", never "not earlier".
+		Long: `Check a proof offline, without a node. FILE is the output of dockchain ledger prove in the
+format dockchain or tlog; - is standard input. If the proof is invalid, the exit code is 12. A proof
+cannot show what an author said after its checkpoint. Its dates mean "not later than", never "not
+earlier".
 
 IMAGE is the image that you have, as an OCI layout or an archive. It is checked as by dockchain
 verify, with the signatures in the proof. If it has several images, IMAGE:NAME checks only that

@@ -209,7 +209,7 @@ func (h *keptHistory) importTag(name string) {
 	if h.isRegistryName(name) {
 		h.model.importMoved(name)
 	} else {
-		h.model.pin(name)
+		h.model.importRelease(name)
 	}
 	h.model.imported[modelPin{name, h.model.tags[name]}] = true
 }

@@ -5,6 +5,7 @@ package scenarios
 import (
 	"maps"
 	"slices"
+	"strings"
 )
 
 // This file models which images a node keeps, as docs/storage.md and docs/air-gap.md describe it. It uses no code of
@@ -55,6 +56,23 @@ func (m *keptModel) importMoved(name string) {
 	if before, ok := m.seen[name]; ok {
 		m.dropPins(func(p modelPin) bool { return p == modelPin{name, before} })
 	}
+	m.pin(name)
+}
+
+// importRelease pins an author's tag, and takes that name from the pins of other images. An image keeps its only name
+// while another tag of the repository points to it.
+func (m *keptModel) importRelease(name string) {
+	repo, _, _ := strings.Cut(name, ":")
+	m.dropPins(func(p modelPin) bool {
+		isOnly, hasTag := !hasImage(m.follows, p.image), false
+		for other := range m.pins {
+			isOnly = isOnly && (other.image != p.image || other == p)
+		}
+		for tag, image := range m.tags {
+			hasTag = hasTag || (image == p.image && strings.HasPrefix(tag, repo+":"))
+		}
+		return p.name == name && p.image != m.tags[name] && !(isOnly && hasTag)
+	})
 	m.pin(name)
 }
 

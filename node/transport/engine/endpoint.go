@@ -236,7 +236,7 @@ func (p Place) Open(ctx context.Context) (*Engine, error) {
 		return nil, fmt.Errorf("%w at %s: %w", ErrNoEngine, p, err)
 	}
 	e, err := connect(ctx, " at "+p.String(), opts...)
-	isRootless := p.Host == "unix://"+filepath.Join(runtimeDir(), "docker.sock")
+	isRootless := p.Host == "unix://"+filepath.Join(runtimeDir(), "docker.sock") && firstExisting(runtimeDir()) != ""
 	if err != nil && (p.Context != "" || isRootless) {
 		return nil, installedError{err}
 	}

@@ -26,11 +26,10 @@ const (
 
 // meetings is the host's part in package meeting.
 type meetings struct {
-	socket   meetingSocket
-	service  atomic.Pointer[meeting.Service] // nil before Run
-	started  chan struct{}                   // closed once service is set
-	check    chan struct{}                   // prompts a check whether the node is stranded
-	isListed atomic.Bool                     // the node listens for callers, and the DHT has taken its announcement
+	socket  meetingSocket
+	service atomic.Pointer[meeting.Service] // nil before Run
+	started chan struct{}                   // closed once service is set
+	check   chan struct{}                   // prompts a check whether the node is stranded
 }
 
 // newMeetings returns nil unless the node takes part. That needs a QUIC listener for IPv4.
@@ -61,9 +60,6 @@ func (m *meetings) checkSoon() {
 // OffersChanged tells the host that [meeting.Node.Offers] may have a new answer. It does not block.
 func (h *Host) OffersChanged() { h.meetings.checkSoon() }
 
-// isWaiting reports whether the node is listed for callers. m may be nil.
-func (m *meetings) isWaiting() bool { return m != nil && m.isListed.Load() }
-
 // runMeetings listens for callers whenever the node is stranded, until ctx is done.
 func (h *Host) runMeetings(ctx context.Context) error {
 	m, socket := h.meetings, h.meetings.socket.Load()
@@ -75,11 +71,8 @@ func (h *Host) runMeetings(ctx context.Context) error {
 	m.service.Store(service)
 	close(m.started)
 	for {
-		service.Listen(ctx, h.ID().String(), h.isStranded, func(isListed bool) {
-			m.isListed.Store(isListed)
-			h.search.wake.broadcast()
-		})
-		m.isListed.Store(false)
+		h.search.wake.broadcast() // needsServer may have a new answer
+		service.Listen(ctx, h.ID().String(), h.isStranded)
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
@@ -89,14 +82,17 @@ func (h *Host) runMeetings(ctx context.Context) error {
 	}
 }
 
-// isStranded reports whether the node offers images that strangers cannot reach: it has no open address, and its
-// search for a server has found none.
-func (h *Host) isStranded() bool {
-	isReachable := h.cfg.Reach == ReachPublic || h.policy.reach.status() == ReachPublic || h.hasOpenAddr()
-	if isReachable || len(h.serverConns()) > 0 || !h.search.hasEnded() {
+// isStranded reports whether the node needs a server, and its search has found none.
+func (h *Host) isStranded() bool { return h.search.hasEnded() && h.needsServer() }
+
+// needsServer reports whether the node offers images that strangers can reach only by a meeting: it has neither an open
+// address nor a server.
+func (h *Host) needsServer() bool {
+	if h.meetings == nil {
 		return false
 	}
-	return h.cfg.Meeting.Offers()
+	isReachable := h.cfg.Reach == ReachPublic || h.policy.reach.status() == ReachPublic || h.hasOpenAddr()
+	return !isReachable && len(h.serverConns()) == 0 && h.cfg.Meeting.Offers()
 }
 
 func (h *Host) hasOpenAddr() bool {

@@ -64,9 +64,9 @@ type memberFinder struct {
 	isSelfOrConnected func(netip.AddrPort) bool // whether an address is this node's or a connected peer's
 	dial              func(context.Context, ma.Multiaddr) error
 
-	state     *searchState
-	isWaiting func() bool // whether the node listens for callers, because it has no server
-	searched  func()      // is called after each search
+	state       *searchState
+	needsServer func() bool // whether to search however many peers there are
+	searched    func()      // is called after each search
 
 	probes probeHistory
 }
@@ -81,7 +81,7 @@ func (h *Host) findMembers(ctx context.Context) error {
 		advertise: h.cfg.Advertise, ports: h.publicPorts,
 		census: h.census, outages: h.rejoin.outages.Load, seeksStrangers: h.seeksStrangers(),
 		knowsPeers: h.knowsPeers, lost: h.presence.lost.wait, isSelfOrConnected: h.isSelfOrConnected,
-		state: &h.search, isWaiting: h.meetings.isWaiting, searched: h.meetings.checkSoon,
+		state: &h.search, needsServer: h.needsServer, searched: h.meetings.checkSoon,
 		dial: func(ctx context.Context, a ma.Multiaddr) error { return h.dialMember(ctx, a, ByBitTorrent) },
 	}
 	g, ctx := errgroup.WithContext(ctx)
@@ -114,7 +114,7 @@ func (p *lookupBackoff) reset(now time.Time) {
 }
 
 func (s *memberFinder) wantsPeers(c census) bool {
-	return c.hasFew() || (s.seeksStrangers && c.isIsolated()) || s.isWaiting()
+	return c.hasFew() || (s.seeksStrangers && c.isIsolated()) || s.needsServer()
 }
 
 // run searches the BitTorrent DHT for other nodes of this network whenever few are connected, or only neighbours.
@@ -139,7 +139,7 @@ func (s *memberFinder) run(ctx context.Context) error {
 			}
 			wait = max(few.Add(s.initialDelay()).Sub(now), p.next.Sub(now))
 			if wait <= 0 {
-				if c.hasTurn(p.attempts) || s.isWaiting() {
+				if c.hasTurn(p.attempts) || s.needsServer() {
 					s.lookup(ctx)
 				}
 				p.increase(time.Now())

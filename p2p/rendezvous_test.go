@@ -53,7 +53,7 @@ func TestIsSafeToDial(t *testing.T) {
 type world struct {
 	members atomic.Int64
 	outages atomic.Int64
-	waiting atomic.Bool // the node listens for callers
+	waiting atomic.Bool // the node needs a server
 	left    *signal
 	fresh   bool // the node knows no peers to dial
 
@@ -74,7 +74,7 @@ func (w *world) seeker(port uint16, answer func() []netip.AddrPort, visit func(c
 		network: "test", log: slog.New(slog.DiscardHandler),
 		census:  func() census { return census{members: int(w.members.Load()), hasOutside: w.members.Load() > 0} },
 		outages: w.outages.Load,
-		state:   &searchState{wake: newSignal()}, isWaiting: w.waiting.Load, searched: func() {},
+		state:   &searchState{wake: newSignal()}, needsServer: w.waiting.Load, searched: func() {},
 		ports: func(time.Duration) publicPorts { return portsAt(port) }, lost: w.left.wait,
 		knowsPeers:        func() bool { return !w.fresh },
 		isSelfOrConnected: func(at netip.AddrPort) bool { return at == netip.MustParseAddrPort("11.9.9.9:4747") },

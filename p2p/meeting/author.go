@@ -40,8 +40,8 @@ type author struct {
 }
 
 // Listen lists the node with the peer ID self in the DHT, and opens its NAT for its callers. It returns when ctx is
-// done, or isNeeded returns false. It calls listed with the result of each announcement.
-func (s *Service) Listen(ctx context.Context, self string, isNeeded func() bool, listed func(bool)) {
+// done, or isNeeded returns false.
+func (s *Service) Listen(ctx context.Context, self string, isNeeded func() bool) {
 	a := &author{Service: s, greeted: lru.New[netip.AddrPort, struct{}](maxGreeted)}
 	a.authorKey, a.callersKey = KeysOf(s.cfg.Network, self)
 	backoff := retry.Backoff{Min: pollInterval, Max: maxListingBackoff}
@@ -56,7 +56,6 @@ func (s *Service) Listen(ctx context.Context, self string, isNeeded func() bool,
 		if age >= listingInterval || (isMostlyLost && age >= pause) {
 			a.announce(ctx)
 			announced, accepted, pause = time.Now(), len(a.listings), backoff.Next(pause)
-			listed(accepted > 0)
 		}
 		a.poll(ctx)
 		retry.Sleep(ctx, pollInterval)

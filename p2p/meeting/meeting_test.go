@@ -157,7 +157,7 @@ func (h *home) listen(t *testing.T) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		h.Listen(t.Context(), "author", func() bool { return true }, func(bool) {})
+		h.Listen(t.Context(), "author", func() bool { return true })
 	}()
 	t.Cleanup(func() { <-done })
 	time.Sleep(time.Minute)

@@ -29,7 +29,7 @@ type DiffRequest struct {
 	To       string `json:"to"`
 	Platform string `json:"platform,omitempty"` // the only platform to compare; "" means all that both images have
 	Insecure bool   `json:"insecure,omitempty"` // allows plain HTTP and unverified TLS for registries
-	// Thorough verifies layers instead of trusting the diff IDs in the image configs to identify common base layers.
+	// Thorough also checks the layers that differ against the diff IDs in the image configs.
 	Thorough bool `json:"thorough,omitempty"`
 	Limit    int  `json:"limit,omitempty"` // maximum number of files listed for each differing platform; 0 means all
 }

@@ -34,11 +34,11 @@ type Result struct {
 }
 
 // Compare returns how the files in the layers b differ from those in the layers a. Shared base layers are read only if
-// some path is modified by just one of the images. If verify is set, diff IDs are not trusted: layers count as shared
-// only if their IDs match too, and all other layers are checked against their diff IDs.
+// some path is modified by just one of the images. A config may claim any diff ID, so layers count as shared only if
+// their IDs match too. If verify is set, all other layers are checked against their diff IDs.
 func Compare(ctx context.Context, a, b []Layer, verify bool) (Result, error) {
 	common := 0
-	for common < min(len(a), len(b)) && a[common].DiffID == b[common].DiffID && (a[common].ID == b[common].ID || (!verify && a[common].DiffID != "")) {
+	for common < min(len(a), len(b)) && a[common].DiffID == b[common].DiffID && a[common].ID == b[common].ID {
 		common++
 	}
 	var own [2][][]*entry

@@ -131,13 +131,20 @@ func TestPairs(t *testing.T) {
 func TestCommonLayersAreNotRead(t *testing.T) {
 	t.Parallel()
 	unread := Layer{ID: "sha256:1", DiffID: digest.FromString("base"), Open: func(context.Context) (io.ReadCloser, error) { return nil, errors.New("it was read") }}
-	packedAgain := layerOf(tarOf("base=evil"))
-	packedAgain.DiffID = unread.DiffID
-	a, b := append([]Layer{unread}, layersOf("d/, d/a=1, .wh.b")...), append([]Layer{packedAgain}, layersOf("d/, d/a=2; .wh.b")...)
+	a, b := append([]Layer{unread}, layersOf("d/, d/a=1, .wh.b")...), append([]Layer{unread}, layersOf("d/, d/a=2; .wh.b")...)
 	if r, err := Compare(t.Context(), a, b, false); inShort(r) != "changed /d/a" || r.Unread != 1 || r.Files != 2 || err != nil {
 		t.Errorf("%+v, %v", r, err)
 	}
-	if _, err := Compare(t.Context(), b, a[1:], true); err == nil || !strings.Contains(err.Error(), "does not unpack to") {
+}
+
+func TestFalseDiffIDHidesNothing(t *testing.T) {
+	t.Parallel()
+	a, b := layersOf("base=good"), layersOf("base=evil")
+	b[0].DiffID = a[0].DiffID
+	if r, err := Compare(t.Context(), a, b, false); inShort(r) != "changed /base" || err != nil {
+		t.Errorf("%+v, %v", r, err)
+	}
+	if _, err := Compare(t.Context(), a, b, true); err == nil || !strings.Contains(err.Error(), "does not unpack to") {
 		t.Errorf("a false diff ID gives %v", err)
 	}
 }

@@ -6,11 +6,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dockchains/dockchain/testnet/internal/sim"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
-
-	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
 func (g fullGateway) pushCache() v1.Image {
@@ -55,4 +54,18 @@ func TestGatewayEvictsLeftoversBeforeWaitingPlatform(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Without provenance, no index of buildx lists the platforms. Only the index whose push has failed does.
+func TestFailedMergeCanBeRepeated(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		g := newFullGateway(t)
+		platform := g.randomImage(layerSize)
+		g.must(nil, remote.Write(g.repo.Digest(g.digestOf(platform)), platform, g.options...))
+		g.server.Stop()
+		g.wantError(remote.Put(g.repo.Tag("merged"), indexOf(platform), g.options...), "does not answer")
+		g.server.Start()
+		g.repeat(func(tag string) { g.must(nil, g.push(tag, g.randomImage(layerSize))) })
+		g.must(nil, remote.Put(g.repo.Tag("merged"), indexOf(platform), g.options...))
+	})
 }

@@ -75,20 +75,6 @@ func TestGatewayEvictsOldestWaitingPlatform(t *testing.T) {
 	})
 }
 
-// Without provenance, no index of buildx lists the platforms. Only the index whose push has failed does.
-func TestFailedMergeCanBeRepeated(t *testing.T) {
-	sim.Run(t, func(t *sim.T) {
-		g := newFullGateway(t)
-		platform := g.randomImage(layerSize)
-		g.must(nil, remote.Write(g.repo.Digest(g.digestOf(platform)), platform, g.options...))
-		g.server.Stop()
-		g.wantError(remote.Put(g.repo.Tag("merged"), indexOf(platform), g.options...), "does not answer")
-		g.server.Start()
-		g.repeat(func(tag string) { g.must(nil, g.push(tag, g.randomImage(layerSize))) })
-		g.must(nil, remote.Put(g.repo.Tag("merged"), indexOf(platform), g.options...))
-	})
-}
-
 func TestGatewayKeepsLeftoversWhileSpaceSuffices(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		g := newFullGateway(t)

@@ -69,7 +69,7 @@ Both names then lead to your release.`,
 				return c.AcceptRepository(ctx, api.AcceptRequest{Name: args[0], Way: p.mode()})
 			})
 			if err == nil {
-				noteTagTakeover(g.ui, args[0])
+				g.noteTagTakeover(args[0])
 			}
 			return err
 		},
@@ -84,9 +84,9 @@ Both names then lead to your release.`,
 }
 
 // noteTagTakeover prints how to release the tags of the accepted repository name, AUTHOR/REPO, again.
-func noteTagTakeover(u *ui, name string) {
+func (g *global) noteTagTakeover(name string) {
 	_, repo, _ := strings.Cut(name, "/")
-	u.note("its tags remain the former owner's releases; to take one over:")
-	u.note("  dockchain fetch %s:TAG", name)
-	u.note("  dockchain publish blobs:DIGEST --as me/%s:TAG", repo)
+	g.ui.note("its tags remain the former owner's releases; to take one over:")
+	g.ui.note("  dockchain fetch %s:TAG%s", name, g.networkArgs())
+	g.ui.note("  dockchain publish blobs:DIGEST --as me/%s:TAG%s", repo, g.networkArgs())
 }

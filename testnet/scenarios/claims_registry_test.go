@@ -185,3 +185,29 @@ func TestRemoveAfterClaim(t *testing.T) {
 		}
 	})
 }
+
+// A tag that was followed before and after the claim is one follow, even until its next check joins the two.
+func TestUnpinEndsFollowAcrossClaim(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		l := fixture.NewClaimLab(t)
+		follow := api.PinRequest{Target: "alice.example/app:1", Follow: true}
+		runRegistryAt(t, l, "alice.example")
+		pin(t, l.Bob, follow)
+		l.Web.Handle("alice.example", nil)
+		pub := l.Alice.Publish("app:1", fixture.TinyImage(4518))
+		l.Prove(l.Alice, "alice.example")
+		bob := fixture.APIOf(l.Bob)
+		if err := bob.SetAlias(t.Context(), api.Alias{Name: "alice.example"}); err != nil {
+			t.Fatal(err)
+		}
+		l.WantFetch(follow.Target, pub.Digest)
+		pin(t, l.Bob, follow)
+
+		if err := bob.Unpin(t.Context(), follow.Target); err != nil {
+			t.Errorf("unpin: %v", err)
+		}
+		if left, err := bob.Pins(t.Context()); err != nil || len(left.Pins)+len(left.Follows) > 0 {
+			t.Errorf("after unpin, the pins are %+v, %v", left, err)
+		}
+	})
+}

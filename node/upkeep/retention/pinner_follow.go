@@ -85,20 +85,15 @@ func followName(catalog releaseCatalog, key string) string {
 	return catalog.NameOf(ledger.AuthorID(author)) + "/" + rest
 }
 
-// isFollowed reports whether the node keeps the newest image of the repository or tag name pinned. key is the
-// canonical form of name.
-func (pn *Pinner) isFollowed(name string) (key string, ok bool) {
-	if key, err := parseFollowedTag(pn.NormalizeName(name)); err == nil { // even if an author has claimed the host since
-		if _, ok := pn.deps.PinState.Pins.followed(key); ok {
-			return key, true
-		}
-	}
-	key, err := pn.parseFollow(name)
-	if err != nil {
-		return "", false
-	}
-	_, ok = pn.deps.PinState.Pins.followed(key)
-	return key, ok
+// followedKeys returns the canonical forms under which the repository or tag name is followed. There are two if it was
+// followed both before and after an author claimed its host.
+func (pn *Pinner) followedKeys(name string) []string {
+	asTag, _ := parseFollowedTag(pn.NormalizeName(name))
+	current, _ := pn.parseFollow(name)
+	return slices.DeleteFunc(slices.Compact([]string{asTag, current}), func(key string) bool {
+		_, ok := pn.deps.PinState.Pins.followed(key) // the key of an invalid name is ""
+		return !ok
+	})
 }
 
 // pinFollowed begins to follow a repository or a tag, and pins its newest release if there is

@@ -34,8 +34,8 @@ func (pn *Pinner) withLastAuthor(target string) (_ string, ok bool) {
 }
 
 func (pn *Pinner) unpin(ctx context.Context, target string) error {
-	key, isFollow := pn.isFollowed(target)
-	if isFollow {
+	followed := pn.followedKeys(target)
+	for _, key := range followed {
 		if err := pn.unfollow(key); err != nil {
 			return err
 		}
@@ -45,7 +45,7 @@ func (pn *Pinner) unpin(ctx context.Context, target string) error {
 	}
 	s, parseErr := pn.parseSelector(target)
 	found, err := pn.dropSelected(s.named)
-	if err != nil || found || isFollow {
+	if err != nil || found || len(followed) > 0 {
 		return err
 	}
 	if parseErr != nil {

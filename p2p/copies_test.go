@@ -304,7 +304,10 @@ func TestCanceledSearchKeepsLANCopy(t *testing.T) {
 	t.Parallel()
 	key := testKey(t)
 	h, other := openHost(t, withKey(key)), openHost(t, withKey(key))
-	lanCopyFinder{t.Context(), h}.HandlePeerFound(peer.AddrInfo{ID: other.copies.alias(), Addrs: infoOf(other).Addrs})
+	await(t, "the copy to be found", func() bool { // mDNS repeats its answers too
+		lanCopyFinder{t.Context(), h}.HandlePeerFound(peer.AddrInfo{ID: other.copies.alias(), Addrs: infoOf(other).Addrs})
+		return len(h.Copies()) == 1
+	})
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	if got := h.SeekCopies(canceled); len(got) != 1 {

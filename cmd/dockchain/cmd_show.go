@@ -72,7 +72,7 @@ func runShow(ctx context.Context, g *global, target string, files bool) error {
 		if isOnlyCached(res.Found) {
 			layers = layerSummary(ctx, c, res)
 		}
-		v := shownView(g.ui, res, layers)
+		v := shownView(g.ui, res, layers, g.networkArgs())
 		if res.Shared == nil && res.Cached == nil {
 			v = v.withAttachments(ctx, g.ui, c, res)
 		}
@@ -86,7 +86,7 @@ func runShow(ctx context.Context, g *global, target string, files bool) error {
 	})
 }
 
-func shownView(u *ui, s api.Shown, layers string) view {
+func shownView(u *ui, s api.Shown, layers, networkArgs string) view {
 	v := view{value: s, names: []string{s.Ref}}
 	add := func(name, value string) {
 		if value != "" {
@@ -114,7 +114,7 @@ func shownView(u *ui, s api.Shown, layers string) view {
 	}
 	add("built from", oneLine(s.BuiltFrom))
 	if s.Talk > 0 {
-		add("talk", plural(s.Talk, "thread")+": dockchain talk "+s.Ref)
+		add("talk", plural(s.Talk, "thread")+": dockchain talk "+s.Ref+networkArgs)
 	}
 	add("revoked", oneLine(s.Revoked))
 	if s.Readme != nil {

@@ -64,7 +64,8 @@ func TestOllama(t *testing.T) {
 	home.run("ollama pull --insecure localhost:5000/_library/llama3.2")
 	home.await(listed + "':latest *done'")
 	tut.step("Serve other machines")
-	if sent := models.Counted().Blobs; sent < modelSize || sent > modelSize*1.05 {
+	// When the node splits a download, it loses the few megabytes that are in the buffers of the cut connection.
+	if sent := models.Counted().Blobs; sent < modelSize || sent > modelSize*1.25 {
 		t.Errorf("the registry sent %d bytes for three pulls, want one copy of %d", sent, modelSize)
 	}
 	tut.pushToHub("postgres:17")

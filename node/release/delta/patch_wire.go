@@ -88,7 +88,7 @@ func decodePatchRange(b []byte) (q patchRange, _ error) {
 // decodePatchOffer decodes the response to q, for a target of that size.
 func decodePatchOffer(b []byte, q patchQuery, size int64) (o patchOffer, _ error) {
 	if err := peers.DecodeStrict(b, &o); err != nil {
-		return o, err
+		return patchOffer{}, err
 	}
 	isValid := len(o.Chain) <= patchcache.MaxChain && isWithin(o.Wait, 1<<32) && (o.Base == "" || slices.Contains(q.Bases, o.Base))
 	for i, s := range o.Chain {

@@ -40,6 +40,7 @@ func TestInvalidOffers(t *testing.T) {
 func FuzzPatchMessages(f *testing.F) {
 	f.Add(peers.Encode(testQuery))
 	f.Add(peers.Encode(patchOffer{Chain: []patchcache.Step{testStep}, Base: testPair.Base, Wait: 1}))
+	f.Add([]byte(`{"chain":[{"unknown":0}]}`))
 	f.Add(peers.Encode(patchRange{testQuery.scope, testPair, testStep.Hash, 1, 2}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if q, err := decodePatchQuery(b); err == nil && (q.Target.Validate() != nil || q.Bases[0].Validate() != nil) {

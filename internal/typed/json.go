@@ -30,7 +30,10 @@ func CheckJSON(text []byte) error {
 	if !ok || syntax.Offset < 1 {
 		return err
 	}
-	before, after := text[:syntax.Offset-1], text[syntax.Offset-1:]
+	// The offset is after the first byte of the unexpected character in Go 1.26, and after its last byte in Go 1.27.
+	_, size := utf8.DecodeLastRune(text[:syntax.Offset])
+	start := int(syntax.Offset) - size
+	before, after := text[:start], text[start:]
 	number := bytes.Count(before, []byte("\n")) + 1
 	line, _, _ := bytes.Cut(text[bytes.LastIndexByte(before, '\n')+1:], []byte("\n"))
 	quotes := bytes.Count(line, []byte(`"`)) - bytes.Count(line, []byte(`\"`))

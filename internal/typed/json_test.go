@@ -2,6 +2,7 @@ package typed
 
 import (
 	"encoding/json"
+	"strings"
 	"testing"
 )
 
@@ -26,14 +27,16 @@ func TestCheckJSON(t *testing.T) {
 		`"a": “b”`:  curly,
 		`"a": "b”`:  curly,
 		`"a”: "b"`:  curly,
-		`"a": "b`:   `line 2: invalid character '\n' in string literal` + missing,
-		`"a: "b"`:   `line 2: invalid character 'b' after object key` + missing,
-		`a: "b"`:    `line 2: invalid character 'a' looking for beginning of object key string` + missing,
-		`"a": 'b'`:  `line 2: invalid character '\'' looking for beginning of value` + missing,
-		`"a" "“b”"`: `line 2: invalid character '"' after object key`,
-		`"a": 1,`:   `line 3: invalid character '}' looking for beginning of object key string`,
+		`"a": "b`:   `line 2: CAUSE` + missing,
+		`"a: "b"`:   `line 2: CAUSE` + missing,
+		`a: "b"`:    `line 2: CAUSE` + missing,
+		`"a": 'b'`:  `line 2: CAUSE` + missing,
+		`"a" "“b”"`: `line 2: CAUSE`,
+		`"a": 1,`:   `line 3: CAUSE`,
 	} {
-		if err := CheckJSON([]byte("{\n  " + line + "\n}\n")); err == nil || err.Error() != want {
+		text := []byte("{\n  " + line + "\n}\n")
+		want = strings.Replace(want, "CAUSE", json.Unmarshal(text, new(any)).Error(), 1) // its words vary with Go's version
+		if err := CheckJSON(text); err == nil || err.Error() != want {
 			t.Errorf("%s: got %v, want %s", line, err, want)
 		}
 	}

@@ -104,7 +104,6 @@ func TestPatchesOfReleases(t *testing.T) {
 		first, _ := x.release(1)
 		user, follower, skipper := x.slowUser(first), x.slowUser(first), x.slowUser(first)
 		second, img2 := x.release(2)
-		awaitPatch(t, x.laptop, img2)
 		x.laptop.Stop()
 		x.wantCost(user, second, img2, 0, smallUpdate)
 

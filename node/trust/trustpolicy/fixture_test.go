@@ -177,6 +177,17 @@ func (m made) Ran(from, to time.Time) map[digest.Digest]runs.Days {
 	return out
 }
 
+// hookedJournal calls onRead before it lists runs.
+type hookedJournal struct {
+	made
+	onRead func()
+}
+
+func (j hookedJournal) Ran(from, to time.Time) map[digest.Digest]runs.Days {
+	j.onRead()
+	return j.made.Ran(from, to)
+}
+
 // called is one that knows by which name each image ran.
 type called struct {
 	made

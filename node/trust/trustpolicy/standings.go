@@ -67,7 +67,7 @@ type Rater struct {
 	followed  watchedAuthors
 	ratings   *authorlog.EntryCache[*rating]
 	reportMu  iolock.Lock // serializes publishReports
-	scoreMu   iolock.Lock // serializes Rescore
+	scoreMu   iolock.Lock // held while the scores are recomputed
 	byAuthor  map[ledger.AuthorID]*statements
 	scores    atomic.Pointer[scoreTable]
 }
@@ -249,12 +249,15 @@ func (rt *Rater) Of(author ledger.AuthorID, repo string) (image, all *runs.Stand
 }
 
 // RescoreIfStale recomputes the images' reputation scores if log entries that affect them have arrived, or the trusted
-// people have changed, since the last computation.
+// people have changed, since the last computation. It waits for a computation that is under way, because that has
+// already cleared the stale mark but has not stored its scores yet.
 func (rt *Rater) RescoreIfStale() error {
+	rt.scoreMu.Lock()
+	defer rt.scoreMu.Unlock()
 	if rt.followed.isFresh() && rt.scores.Load().matches(rt.deps.People()) {
 		return nil
 	}
-	return rt.Rescore()
+	return rt.rescore()
 }
 
 // Circle returns the sorted IDs of the authors whose ratings count: the user, the people whom the user trusts, and

@@ -55,9 +55,14 @@ func trustFingerprint(trusted *people.Trust) string {
 }
 
 // Rescore recomputes the reputation scores of all images, and updates the ranking in the search index.
-func (rt *Rater) Rescore() (err error) {
+func (rt *Rater) Rescore() error {
 	rt.scoreMu.Lock()
 	defer rt.scoreMu.Unlock()
+	return rt.rescore()
+}
+
+// rescore is Rescore for a caller that holds scoreMu.
+func (rt *Rater) rescore() (err error) {
 	rt.followed.setStale(false)
 	defer func() {
 		if err != nil {

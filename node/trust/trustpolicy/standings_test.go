@@ -2,7 +2,9 @@ package trustpolicy
 
 import (
 	"slices"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -66,6 +68,34 @@ func TestStanding(t *testing.T) {
 	}
 	w.trusts(named{"ann": {ann}})
 	w.stands("others are trusted", publisher, "nginx", "-")
+}
+
+// A reader who comes while the scores are being recomputed gets the new ones.
+func TestStandingDuringRescore(t *testing.T) {
+	t.Parallel()
+	w := newStandingWorld(t)
+	a := authors(t, 2)
+	publisher, ann := a[0], a[1]
+	r := w.releases(publisher, "nginx", "1", 1)
+	w.trusts(named{"ann": {ann}})
+	w.stands("before", publisher, "nginx", "-")
+	w.says(ann, endorse(publisher, r))
+
+	answered := make(chan struct{})
+	w.deps.Journal = hookedJournal{onRead: sync.OnceFunc(func() {
+		go func() {
+			defer close(answered)
+			w.stands("meanwhile", publisher, "nginx", "33  1 person")
+		}()
+		select {
+		case <-answered:
+		case <-time.After(100 * time.Millisecond): // nothing shows that the reader is waiting
+		}
+	})}
+	if err := w.Rescore(); err != nil {
+		t.Error(err)
+	}
+	<-answered
 }
 
 // A trusted person with a key but no log is listed with zero weight.

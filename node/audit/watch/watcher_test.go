@@ -280,6 +280,7 @@ func TestOddLines(t *testing.T) {
 	m, j := newMock(t), newFile(t)
 	at := time.Now()
 	w, _ := start(t, m, j)
+	await(t, "a connection", w.listening.Load) // lines without a recent time are not replayed
 	label := map[string]string{"password": strings.Repeat(`"\`, 4<<20)}
 	m.say("", "{}", `{"Type":"container"`, "<html>", `"x"`, strings.Repeat("[", 1000),
 		`{"Type":"unheard","Action":"of","timeNano":5}`, event(at, "a", "create", label), event(at.Add(1), "a", "new-fashion", nil), end(at.Add(2)))

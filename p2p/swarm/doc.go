@@ -59,8 +59,8 @@
 // Downloading a block again is expensive on a slow link, so a broken connection costs only the bytes in flight
 // (fragments.go). Ranges that were reused from local layers stay in the file. The received part of a block stays in
 // memory, because in the file it could overwrite what another peer has sent. That part is not kept if it was
-// compressed, or if the peer is so fast that copying costs more than losing a block. Nodes are then asked for the rest
-// of the block, and standard clients for the whole block.
+// compressed, if the connection ended because of corrupt data, or if the peer is so fast that copying costs more than
+// losing a block. Nodes are then asked for the rest of the block, and standard clients for the whole block.
 //
 // A block can also wait for many seconds behind other streams. Dropping the peer or asking another would transfer the
 // bytes in flight twice. So such a stream does not count as stalled, and a slow peer is not asked for a block that

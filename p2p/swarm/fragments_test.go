@@ -2,9 +2,12 @@ package swarm
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
+	"io"
 	"net"
 	"os"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -156,4 +159,50 @@ func TestWrongFragmentBlamesNoOtherPeer(t *testing.T) {
 		}
 		bl.check(t, job.Partial)
 	})
+}
+
+// A half-read block from a connection that has delivered corrupt data would spoil another peer's piece.
+func TestCorruptConnectionLeavesNoFragment(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		end  func(w *wireConn)
+		want int
+	}{
+		"closed":  {func(w *wireConn) { w.Close() }, 1},
+		"banned":  {func(w *wireConn) { w.s.ban("mallory") }, 0},
+		"doubted": {func(w *wireConn) { w.Doubt() }, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			near, far, err := tcpPair(t.Context())
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer far.Close()
+			bob, from := newTown(t).node("bob"), peerAddr{newBlob(t, 1, 100).ih, "mallory"}
+			w := bob.newWireConn(plainConn{near, &tamperer{}}, from)
+			defer w.Close()
+			block := blockRequest{n: standardChunk}
+			w.flow.onRequest(block.requestKey, standardChunk, time.Now())
+
+			hello := make([]byte, handshakeSize)
+			copy(hello, protocolHeader)
+			copy(hello[len(protocolHeader)+8:], from.ih[:])
+			header := append(binary.BigEndian.AppendUint32(nil, 9+standardChunk), framePiece)
+			sent := slices.Concat(hello, header, make([]byte, 8+standardChunk/2))
+			if _, err := far.Write(sent); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := io.ReadFull(w, sent); err != nil {
+				t.Fatal(err)
+			}
+			tt.end(w)
+			if _, err := io.ReadAll(w); err == nil {
+				t.Fatal("the connection did not break")
+			}
+			if got := len(bob.fragments.within(from.ih, block)); got != tt.want {
+				t.Errorf("%d fragments were kept, want %d", got, tt.want)
+			}
+		})
+	}
 }

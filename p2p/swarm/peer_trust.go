@@ -63,7 +63,7 @@ func (s *Swarm) wiresTo(peer string) []*wireConn {
 func (s *Swarm) ban(peer string) {
 	s.trusted.ban(peer, time.Now())
 	for _, w := range s.wiresTo(peer) {
-		go func() { _ = w.Close() }() // the caller may hold locks
+		w.closeCorrupt()
 	}
 }
 

@@ -58,7 +58,7 @@ func (w *wireConn) Doubt() bool {
 	w.s.log.Debug("corrupt data may have been altered in transit", "peer", w.addr.peer, "infohash", w.addr.ih)
 	w.flow.close()
 	w.s.trusted.resetProven(w.addr.peer)
-	go func() { _ = w.Close() }() // the caller may hold locks
+	w.closeCorrupt()
 	return true
 }
 

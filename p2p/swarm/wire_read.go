@@ -9,7 +9,7 @@ import "time"
 func (w *wireConn) Read(b []byte) (int, error) {
 	n, err := w.read(b)
 	w.copyIncomplete(b[:n])
-	if err != nil {
+	if err != nil && !w.corrupt.Load() {
 		w.saveFragments()
 	}
 	if err != nil && !w.isClosed() {

@@ -80,8 +80,9 @@ func TestClientOf(t *testing.T) {
 }
 
 // A client that has reset its connection does not pass for the next socket with its address.
+//
+// It is not parallel, because other tests start programs. Between fork and exec, a child keeps closed sockets open.
 func TestClientOfAfterReuse(t *testing.T) {
-	t.Parallel()
 	l, table := listen(t, "127.0.0.1:0")
 	// No other test has this address, so none can take the port meanwhile.
 	first, accepted := connect(t, l, netip.MustParseAddrPort("127.59.0.1:0"))
@@ -118,8 +119,8 @@ func TestClientOfComparesAddresses(t *testing.T) {
 	}
 }
 
+// It is not parallel, for the same reason as TestClientOfAfterReuse.
 func TestOpenSocketTableNeedsItsListener(t *testing.T) {
-	t.Parallel()
 	l, _ := listen(t, "127.59.0.4:0")
 	_ = l.Close()
 	if _, err := openSocketTable(l.Addr()); err == nil {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -134,6 +135,10 @@ var requests = map[string][]string{"8170be9/a": {
 	`POST /api/v1/audience {"releases":["me/new:1"],"signs":[{"kind":"network","network":"acme","text":"a test"}]}`,
 	`POST /api/v1/sticks/export {"targets":[{"name":"me/five:1"},{"name":"me/ten:1"}],"export":"oci:DIR/stick"}`,
 	`POST /api/v1/sticks/import {"source":"oci:DIR/stick"}`,
+}, "4c9ca68/a": {
+	`GET /api/v1/attachments?ref=me/five:1`,
+	`POST /api/v1/push-listener {}`,
+	`POST /api/v1/images/remove {"images":["me/five:1","me/absent:1"],"yes":true}`,
 }}
 
 // partners maps a data directory to another one of the same release and network.
@@ -150,6 +155,8 @@ func onDayOfData(release string) func(*node.Config) {
 		day = time.Date(2027, 1, 3, 20, 0, 0, 0, time.UTC)
 	case "15ca45e":
 		day = time.Date(2027, 1, 5, 20, 0, 0, 0, time.UTC)
+	case "4c9ca68":
+		day = time.Date(2027, 1, 10, 20, 0, 0, 0, time.UTC)
 	}
 	age := time.Since(day)
 	return func(cfg *node.Config) { cfg.Now = func() time.Time { return time.Now().Add(-age) } }
@@ -188,7 +195,18 @@ func TestReleasedAnswers(t *testing.T) {
 		other.stop()
 		n.stop()
 	}
+	addPreheatAnswer(t, answers)
+	addRegistryKeeperAnswers(t, answers)
 	released.Compare(t, "testdata/answers.txt", *update, answers)
+}
+
+// addPreheatAnswer adds the answer of the route that needs a site with a secret.
+func addPreheatAnswer(t *testing.T, answers map[string][]byte) {
+	dir := released.Unpack(t, "testdata/4c9ca68")
+	n := start(t, filepath.Join(dir, "a"), onDayOfData("4c9ca68"), inSite(t, dir))
+	const path, body = "/api/v1/preheat", `{"images":["me/five:1"],"site":true}`
+	_, answer := n.ask(t, http.MethodPost, path, body)
+	answers["POST "+path+" "+body] = last(answer)
 }
 
 // last is the end of an answer that begins with progress; null where there is none.

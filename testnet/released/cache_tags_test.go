@@ -20,7 +20,7 @@ import (
 // A released cache keeps its origins, its pins, what the registry said about its tags, and its partial download.
 func TestReleasedCacheInOutage(t *testing.T) {
 	t.Parallel()
-	for _, commit := range []string{"6e7a6d8", "35ef913", "1d45a4f", "4ea78d7", "15ca45e"} {
+	for _, commit := range []string{"6e7a6d8", "35ef913", "1d45a4f", "4ea78d7", "15ca45e", "4c9ca68"} {
 		t.Run(commit, func(t *testing.T) {
 			sim.Run(t, func(t *sim.T) { checkCacheInOutage(t, "testdata/"+commit) })
 		})

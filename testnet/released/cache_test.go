@@ -104,12 +104,8 @@ type cacheClient struct {
 func startCache(t *testing.T, dir string, want registryCache, online, useLogins bool) cacheClient {
 	t.Helper()
 	c := cacheClient{t: t, want: want, scheme: "http", transport: &http.Transport{}}
-	ca, secret := filepath.Join(dir, "ca.crt"), filepath.Join(dir, "site.secret")
-	if err := os.WriteFile(secret, []byte(digest.FromString(dir).Encoded()), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	c.node = start(t, filepath.Join(dir, want.Home), func(cfg *node.Config) {
-		cfg.Site.Name, cfg.Site.SecretFile = "office", secret
+	ca := filepath.Join(dir, "ca.crt")
+	c.node = start(t, filepath.Join(dir, want.Home), inSite(t, dir), func(cfg *node.Config) {
 		cfg.Upstream.Transport = fakeRegistry{t: t, dir: dir, cache: want, online: online, proven: new(sync.Map)}
 		cfg.Upstream.Credentials = func(string) (string, string) { return want.NodeLogin.User, want.NodeLogin.User }
 		if useLogins {
@@ -124,6 +120,16 @@ func startCache(t *testing.T, dir string, want registryCache, online, useLogins 
 		c.scheme, c.transport.TLSClientConfig = "https", &tls.Config{RootCAs: roots}
 	}
 	return c
+}
+
+// inSite makes a node the member of a site, whose secret it writes into dir.
+func inSite(t *testing.T, dir string) func(*node.Config) {
+	t.Helper()
+	secret := filepath.Join(dir, "site.secret")
+	if err := os.WriteFile(secret, []byte(digest.FromString(dir).Encoded()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return func(cfg *node.Config) { cfg.Site.Name, cfg.Site.SecretFile = "office", secret }
 }
 
 // checkPinAndCollect checks the pin, and runs a garbage collection, which the images must survive.

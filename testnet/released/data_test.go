@@ -45,6 +45,17 @@ type expected struct {
 	Cache registryCache
 }
 
+// readExpected reads the expected.json in dir.
+func readExpected[T any](t testing.TB, dir string) (want T) {
+	t.Helper()
+	d := json.NewDecoder(bytes.NewReader(readFile(t, filepath.Join(dir, "expected.json"))))
+	d.DisallowUnknownFields() // an unknown field would be a promise that nothing checks
+	if err := d.Decode(&want); err != nil {
+		t.Fatal(err)
+	}
+	return want
+}
+
 // Data of every release opens whole, and once more after this program had it.
 func TestReleasedData(t *testing.T) {
 	t.Parallel()
@@ -55,16 +66,7 @@ func TestReleasedData(t *testing.T) {
 	for _, file := range releases {
 		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) {
 			t.Parallel()
-			b, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			var want expected
-			d := json.NewDecoder(bytes.NewReader(b))
-			d.DisallowUnknownFields() // an unknown field would be a promise that nothing checks
-			if err := d.Decode(&want); err != nil {
-				t.Fatal(err)
-			}
+			want := readExpected[expected](t, filepath.Dir(file))
 			dir := released.Unpack(t, filepath.Dir(file))
 			for home, images := range map[string]map[string]string{"a": want.A, "b": want.B} {
 				for range 2 {

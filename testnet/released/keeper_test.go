@@ -1,8 +1,6 @@
 package released_test
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"maps"
@@ -38,8 +36,8 @@ type expectedKeeper struct {
 
 // A keeper's data opens, its rule still applies, and its author's key for CI still publishes.
 func TestReleasedKeeper(t *testing.T) {
-	dayAfterData := time.Date(2027, time.January, 6, 12, 0, 0, 0, time.UTC) // jobs refuse entries from the future
-	for _, commit := range []string{"35ef913", "1d45a4f", "4ea78d7", "15ca45e"} {
+	dayAfterData := time.Date(2027, time.January, 11, 12, 0, 0, 0, time.UTC) // jobs refuse entries from the future
+	for _, commit := range []string{"35ef913", "1d45a4f", "4ea78d7", "15ca45e", "4c9ca68"} {
 		t.Run(commit, func(t *testing.T) {
 			sim.RunAt(t, dayAfterData, func(t *sim.T) { checkReleasedKeeper(t, "testdata/"+commit+"/keeper") })
 		})
@@ -47,12 +45,7 @@ func TestReleasedKeeper(t *testing.T) {
 }
 
 func checkReleasedKeeper(t *sim.T, release string) {
-	var want expectedKeeper
-	d := json.NewDecoder(bytes.NewReader(readFile(t, release+"/expected.json")))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&want); err != nil {
-		t.Fatal(err)
-	}
+	want := readExpected[expectedKeeper](t, release)
 	dir := released.Unpack(t, release)
 	home := filepath.Join(dir, "keeper")
 	forgetPorts(t, home)

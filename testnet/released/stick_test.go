@@ -1,8 +1,6 @@
 package released_test
 
 import (
-	"bytes"
-	"encoding/json"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -27,13 +25,17 @@ type stickImage struct{ Name, Digest string }
 // A node without peers or registries imports a released stick, and serves its images, also after a restart.
 func TestReleasedStick(t *testing.T) {
 	t.Parallel()
-	const commit, release = "15ca45e", "testdata/15ca45e/stick"
-	var want expectedStick
-	d := json.NewDecoder(bytes.NewReader(readFile(t, release+"/expected.json")))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&want); err != nil {
-		t.Fatal(err)
+	for _, commit := range []string{"15ca45e", "4c9ca68"} {
+		t.Run(commit, func(t *testing.T) {
+			t.Parallel()
+			checkStick(t, commit)
+		})
 	}
+}
+
+func checkStick(t *testing.T, commit string) {
+	release := "testdata/" + commit + "/stick"
+	want := readExpected[expectedStick](t, release)
 	dir := released.Unpack(t, release)
 	home := filepath.Join(dir, "home")
 

@@ -16,7 +16,7 @@ import (
 )
 
 // rollingUpgradeFrom is the release whose nodes must work together with today's.
-const rollingUpgradeFrom = "15ca45e"
+const rollingUpgradeFrom = "4c9ca68"
 
 // oldProgram returns the path of the program of rollingUpgradeFrom.
 func oldProgram(t *testing.T) string { return fixture.ProgramOf(t, rollingUpgradeFrom) }

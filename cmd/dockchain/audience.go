@@ -70,12 +70,8 @@ func (a audience) subject() string {
 // findAudience describes who can read data published in the command's network.
 func (g *global) findAudience(ctx context.Context, c *api.Client) (audience, error) {
 	networks, err := c.Networks(ctx)
-	if err != nil { // nodes of early releases have one open network, and lack the route
-		s, statusErr := c.Status(ctx)
-		if statusErr != nil || s.Private != nil || len(s.FurtherNetworks) > 0 {
-			return audience{}, fmt.Errorf("listing the networks: %w", err)
-		}
-		networks = []api.Network{{Name: s.Network, First: true}}
+	if err != nil {
+		return audience{}, fmt.Errorf("listing the networks: %w", err)
 	}
 	return newAudience(networks, g.network)
 }

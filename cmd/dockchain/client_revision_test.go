@@ -95,15 +95,6 @@ func TestRefusedDetachRemembersNetwork(t *testing.T) {
 	}
 }
 
-func TestOlderNodeGetsNoImmutableRule(t *testing.T) {
-	t.Parallel()
-	n := serveRevision(t, revision.ImmutableTags-1)
-	out, code := n.run(t, "pin --follow alice/app:v* --immutable")
-	if code == 0 || !strings.Contains(out, errOlderNode.Error()) || n.changes.Load() > 0 {
-		t.Errorf("got exit code %d after %d requests, want a refusal before any\n%s", code, n.changes.Load(), out)
-	}
-}
-
 func TestIsOlder(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {

@@ -107,7 +107,7 @@ func protectiveText(e api.LogEntry) string {
 // keyChangeAdvice returns the lines that end the output of a change of keys: what earlier copies of the data
 // directory can still do, how to stop that, and what needs the new keys.
 func (g *global) keyChangeAdvice(ctx context.Context, c *api.Client) []string {
-	networks, _ := c.Networks(ctx) // nodes of early releases lack the route, and have one open network
+	networks, _ := c.Networks(ctx) // the keys have changed, so a failure only shortens the advice
 	var lines []string
 	for _, n := range networks {
 		switch isChanged := n.Name == g.network || (g.network == "" && n.First); {

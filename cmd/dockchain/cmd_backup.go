@@ -114,7 +114,7 @@ func (j backupJob) writeStream(ctx context.Context, w io.Writer) error {
 		return fmt.Errorf("writing a backup: %w", err)
 	}
 	j.g.ui.note("dockchain: wrote %s; nobody can open the backup without the passphrase", units.Bytes(b.Size))
-	if err := j.g.checkBackupComplete(b.Summary, j.images, j.g.network); err != nil || len(b.further) == 0 {
+	if err := j.g.checkBackupComplete(b.Summary, j.g.network); err != nil || len(b.further) == 0 {
 		return err
 	}
 	return &nameError{fmt.Errorf("%w: the backup lacks the networks %s", errPartial, strings.Join(b.further, ", ")),
@@ -127,7 +127,7 @@ func (j backupJob) writeFiles(ctx context.Context, file string) error {
 	if err != nil {
 		return fmt.Errorf("writing a backup: %w", err)
 	}
-	problems := []error{j.g.checkBackupComplete(b.Summary, j.images, j.g.network)}
+	problems := []error{j.g.checkBackupComplete(b.Summary, j.g.network)}
 	j.force = true // these belong to file, and may be left from a job that has renamed it
 	for _, name := range b.further {
 		further, err := j.writeFile(ctx, networkFile(file, name), name)
@@ -136,7 +136,7 @@ func (j backupJob) writeFiles(ctx context.Context, file string) error {
 			continue
 		}
 		b.Networks = append(b.Networks, further)
-		problems = append(problems, j.g.checkBackupComplete(further.Summary, j.images, name))
+		problems = append(problems, j.g.checkBackupComplete(further.Summary, name))
 	}
 	if err := j.g.ui.print(backupView(b)); err != nil {
 		return err
@@ -185,11 +185,7 @@ func (j backupJob) seal(ctx context.Context, w io.Writer, network string, replac
 }
 
 // checkBackupComplete returns an error that wraps errPartial if the backup s lacks some of the requested images.
-func (g *global) checkBackupComplete(s backup.Summary, images api.BackupImages, network string) error {
-	if images != api.NoImages && !s.Images { // a node at revision.Oldest includes them only with --images
-		return &nameError{fmt.Errorf("%w: the backup has no images, because %v", errPartial, errOlderNode),
-			"restart the node and repeat the command, or add --images"}
-	}
+func (g *global) checkBackupComplete(s backup.Summary, network string) error {
 	if s.KeptImages > 0 && !s.Images {
 		g.warn("the backup leaves out %s that this node keeps for others, and there may be no other copy",
 			plural(s.KeptImages, "image"))

@@ -2,15 +2,12 @@ package main
 
 import (
 	"context"
-	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/upkeep/backup"
 	"github.com/dockchains/dockchain/testnet/released"
 )
 
@@ -155,18 +152,6 @@ func TestBackupWithoutNode(t *testing.T) {
 		}
 	}
 	b.mustSay("verify", strings.Fields(b.mustSay("search -o name"))[0])
-}
-
-// An older node answers the default request with an archive that has no images.
-func TestBackupOfOlderNodeIsPartial(t *testing.T) {
-	t.Parallel()
-	var g global
-	if err := g.checkBackupComplete(backup.Summary{}, api.KeptImages, ""); !errors.Is(err, errPartial) {
-		t.Errorf("a backup that lacks the requested images gives %v, want %v", err, errPartial)
-	}
-	if err := g.checkBackupComplete(backup.Summary{}, api.NoImages, ""); err != nil {
-		t.Errorf("a backup with --images=false gives %v, want no error", err)
-	}
 }
 
 // usersWork is what the program has before TestMain takes less.

@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/api/revision"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -176,11 +175,6 @@ func runPin(ctx context.Context, g *global, o pinOptions, images []namedImage) e
 		with = g.withData
 	}
 	return with(ctx, func(c *api.Client) error {
-		if o.immutable != nil {
-			if err := requireRevision(ctx, c, revision.ImmutableTags); err != nil {
-				return err
-			}
-		}
 		var pinned []api.Pin
 		var errs []error
 		for _, img := range images {

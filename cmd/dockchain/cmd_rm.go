@@ -101,9 +101,6 @@ func (q *removalQueue) next(ctx context.Context) (api.RemovedImage, error) {
 	if len(q.results) == 0 {
 		var err error
 		q.results, err = q.client.RemoveAll(ctx, api.RemoveAllRequest{Images: images, Yes: q.yes})
-		if isUnsupported(err) {
-			return q.removeAlone(ctx, images[0])
-		}
 		if err != nil {
 			return api.RemovedImage{}, err
 		}
@@ -114,15 +111,6 @@ func (q *removalQueue) next(ctx context.Context) (api.RemovedImage, error) {
 		return result.Image, result.Error
 	}
 	return result.Image, nil
-}
-
-// removeAlone is next for a node at revision.Oldest, which takes one image in a request.
-func (q *removalQueue) removeAlone(ctx context.Context, target string) (api.RemovedImage, error) {
-	got, err := q.client.Remove(ctx, api.RemoveRequest{Image: target, Yes: q.yes})
-	if errors.Is(err, api.ErrKept) {
-		got, _ = q.client.Remove(ctx, api.RemoveRequest{Image: target, DryRun: true}) // err matters more
-	}
-	return got, err
 }
 
 // noteOtherNames says which other names a removal takes with it, unless the user gave them too.

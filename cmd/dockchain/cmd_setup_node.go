@@ -16,7 +16,6 @@ import (
 	"github.com/dockchains/dockchain/cmd/dockchain/setup"
 	"github.com/dockchains/dockchain/cmd/internal/probe"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/api/revision"
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
@@ -91,16 +90,10 @@ func (o *setupOptions) openPushListener(ctx context.Context, g *global) (certifi
 	ctx, cancel := context.WithTimeout(ctx, nodeStatusTimeout)
 	defer cancel()
 	err = g.withSetupNode(ctx, func(c *api.Client) (err error) {
-		if err := requireRevision(ctx, c, revision.PushListener); err != nil {
-			return err
-		}
 		certificate, err = c.OpenPushListener(ctx)
 		return err
 	})
-	switch {
-	case errors.Is(err, errOlderNode):
-		return nil, fmt.Errorf("%w; restart it, and repeat the setup", errOlderNode)
-	case err != nil:
+	if err != nil {
 		return nil, fmt.Errorf("%w; repeat the setup while the node runs", err)
 	}
 	return certificate, nil

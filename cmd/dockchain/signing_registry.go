@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/api/revision"
 	"github.com/dockchains/dockchain/node/author/keeper"
 )
 
@@ -63,9 +62,6 @@ func (g *global) prepareRegistry(ctx context.Context, c *api.Client) error {
 	}
 	if r.namespace == "" {
 		return nil
-	}
-	if err := requireRevision(ctx, c, revision.RegistryKeeper); err != nil {
-		return err
 	}
 	missing, err := answers[r.namespace].missing, answers[r.namespace].err
 	r.isShared = missing.Shared

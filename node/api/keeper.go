@@ -58,8 +58,6 @@ var (
 	ErrKeeperChanged = errors.New("the node at the keeper's address has another peer id")
 	// ErrOriginalRuns means that a restored keeper has stopped, so that jobs and peers reach only its original.
 	ErrOriginalRuns = errors.New("this keeper is a restored copy, and its original still runs")
-	// ErrKeeperOld means that the keeper's version is too old for a request. The HTTP API reserves a code for it.
-	ErrKeeperOld = errors.New("the keeper's version of dockchain is too old")
 	// ErrKeeperFull means that the keeper lacks space for an upload.
 	ErrKeeperFull = errors.New("the keeper is full")
 	// ErrKeeperRefused means that the keeper has another reason not to store something.

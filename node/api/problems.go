@@ -47,7 +47,6 @@ func problems(advice keyadvice.Advice) []Problem {
 				"run dockchain config set keeper HOST and dockchain author ci-key again"},
 		{ErrOriginalRuns, "", http.StatusConflict, 78, // systemd does not restart after this code
 			"stop the original, and start this node again; to run both, delete peer.key in this node's data directory"},
-		{ErrKeeperOld, "keeper_old", http.StatusBadGateway, 1, "upgrade dockchain on the keeper, and restart its node"},
 		{ErrKeeperFull, "keeper_full", http.StatusInsufficientStorage, 1,
 			"on the keeper, free space, raise --storage-quota, or follow with a smaller --keep"},
 		{ErrKeeperRefused, "keeper_refused", http.StatusBadGateway, 1, "run dockchain doctor on the keeper"},

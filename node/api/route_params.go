@@ -44,7 +44,7 @@ type (
 	RemoveParams struct {
 		Image string `query:"image=TARGET"`
 		Yes   bool   `query:"yes=true,lax"`
-		// Preview replaces Image, so that a node that does not know it removes nothing.
+		// Preview replaces Image in a dry run.
 		Preview *string `query:"preview"`
 	}
 

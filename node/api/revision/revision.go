@@ -6,17 +6,9 @@
 package revision
 
 const (
-	// Oldest is the lowest revision that commands work with, that of version 2027-01-05. A node below it can accept a
+	// Oldest is the lowest revision that commands work with, that of version 2027-01-10. A node below it can accept a
 	// request and ignore a part of it. For example, it may give a private image to an open network.
-	Oldest = iota + 8
-	// PushListener redirects pushes over TLS, and finds out whether an insecure registry has TLS.
-	PushListener
-	// ImmutableTags lets a follow rule forbid a second digest for its tags.
-	ImmutableTags
-	// Attachments lists the signatures, SBOMs and scans of a release.
-	Attachments
-	// RegistryKeeper lists what a registry that is the author's keeper lacks.
-	RegistryKeeper
+	Oldest = iota + 12
 
 	// Current is the revision of this program.
 	Current = Oldest + iota - 1

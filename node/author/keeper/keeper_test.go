@@ -139,8 +139,7 @@ func TestRefusalsKeepTheirIdentity(t *testing.T) {
 }
 
 func TestErrorsHaveHints(t *testing.T) {
-	all := []error{api.ErrKeeperAbsent, api.ErrKeeperOld, api.ErrUnanswered,
-		api.ErrKeeperChanged, api.ErrOriginalRuns}
+	all := []error{api.ErrKeeperAbsent, api.ErrUnanswered, api.ErrKeeperChanged, api.ErrOriginalRuns}
 	for _, r := range refusals {
 		all = append(all, r.err)
 	}

@@ -17,7 +17,7 @@ import (
 )
 
 // While the node is more than a cache, these two files have the same random text. The second has a folder of its own,
-// because a repair sets aside all files of db/records, also in version 2027-01-05.
+// because a repair sets aside all files of db/records.
 const databaseRequiredFile, databaseIDFile = "db.required", "db/records/instance/id"
 
 // CheckMounted returns an error if the node was more than a cache, and its database's folder is now empty, like a mount

@@ -77,7 +77,7 @@ func TestEverySentinelHasAHint(t *testing.T) {
 		"ErrUpstream": api.ErrUpstream, "ErrUpstreamDenied": api.ErrUpstreamDenied, "ErrUpstreamLimited": api.ErrUpstreamLimited,
 		"ErrPaused": api.ErrPaused, "ErrDamaged": api.ErrDamaged, "ErrKept": api.ErrKept, "ErrInUse": api.ErrInUse, "ErrBadLimit": api.ErrBadLimit, "ErrNotKept": api.ErrNotKept,
 		"ErrSealed": api.ErrSealed, "ErrNoReaderKey": api.ErrNoReaderKey, "ErrNoQuestions": api.ErrNoQuestions,
-		"ErrUnproven": api.ErrUnproven, "ErrChangedHands": api.ErrChangedHands,
+		"ErrUnchecked": api.ErrUnchecked, "ErrUnproven": api.ErrUnproven, "ErrChangedHands": api.ErrChangedHands,
 		"ErrNotMember": api.ErrNotMember, "ErrReadOnlyMember": api.ErrReadOnlyMember, "ErrNotFounder": api.ErrNotFounder, "ErrNoMember": api.ErrNoMember, "ErrMemberExists": api.ErrMemberExists,
 		"ErrNoNetwork": api.ErrNoNetwork, "ErrNetworkTaken": api.ErrNetworkTaken, "ErrBadInvitation": api.ErrBadInvitation, "ErrFromPrivate": api.ErrFromPrivate,
 		"ErrBadCertificate": httpapi.ErrBadCertificate, "ErrBadUsers": httpapi.ErrBadUsers, "ErrSiteSecret": api.ErrSiteSecret,

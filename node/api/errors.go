@@ -74,6 +74,8 @@ var (
 	ErrBadInvitation = errors.New("the invitation cannot be read")
 	// ErrFromPrivate means that an image to publish has a layer known only from another, private network.
 	ErrFromPrivate = errors.New("it would leave a private network")
+	// ErrUnchecked means that a failed request keeps the node from knowing whose name an image has, or whether it is revoked.
+	ErrUnchecked = errors.New("cannot find out")
 	// ErrUnproven means that a name, such as a domain, is not confirmed by both an author's log and the name's host.
 	ErrUnproven = errors.New("the name does not belong to a verified author")
 	// ErrChangedHands means that a claimed name, such as a domain, now points to a different author.

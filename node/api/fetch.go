@@ -29,6 +29,8 @@ type FetchRequest struct {
 	Platform string `json:"platform,omitempty"`
 	// Behind marks a background fetch, which does not take priority over other transfers.
 	Behind bool `json:"-"`
+	// Resumes marks the download of what a pull has left for later. Like that pull, it goes on if the author's keeper fails.
+	Resumes bool `json:"-"`
 	// OnlyCached marks a fetch that the user has not asked for. Like a pull, it evicts only cached images.
 	OnlyCached bool `json:"-"`
 }
@@ -54,6 +56,8 @@ type Fetched struct {
 	Seconds  float64 `json:"seconds"`
 	// SignedBy lists the people you trust who have validly signed the image, as in verify; "me" is you.
 	SignedBy []string `json:"signed_by,omitempty"`
+	// ReleasedBy names the owner of another registry's namespace, if she has released the image; "me" is you.
+	ReleasedBy string `json:"released_by,omitempty"`
 	// SharedBy is the author who shared the image, if it comes from another registry.
 	SharedBy string           `json:"shared_by,omitempty"`
 	Sources  map[string]int64 `json:"sources,omitempty"` // bytes from each peer, by peer id or host:port

@@ -160,6 +160,8 @@ func problems(advice keyadvice.Advice) []Problem {
 		{ErrFromPrivate, "from_private", http.StatusForbidden, 4,
 			"publish it to that network with --as NETWORK/me/NAME:TAG; " +
 				"or name the layers that may leave it: --from-private=DIGEST,DIGEST"},
+		{ErrUnchecked, "unchecked", http.StatusBadGateway, 1,
+			"run the command again once that host answers; this says nothing against the image or its author"},
 		{ErrUnproven, "unproven", http.StatusNotFound, 10,
 			"use the author's id, which dockchain search -o json shows; " +
 				"if the name had an owner here before, dockchain alias rm NAME forgets that owner"},

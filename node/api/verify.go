@@ -44,8 +44,12 @@ type Verified struct {
 	Digest string `json:"digest,omitempty"`
 	Author string `json:"author,omitempty"`
 	Names  []Name `json:"names,omitempty"` // the author's verified domains and accounts
-	Magnet string `json:"magnet,omitempty"`
-	Local  bool   `json:"local"` // the bytes are on this node, and were hashed again
+	// SignedBy lists the people you trust who have validly signed the image, as in fetch; "me" is you.
+	SignedBy []string `json:"signed_by,omitempty"`
+	// ReleasedBy names the author if Ref is a name in her registry namespace; "me" is you.
+	ReleasedBy string `json:"released_by,omitempty"`
+	Magnet     string `json:"magnet,omitempty"`
+	Local      bool   `json:"local"` // the bytes are on this node, and were hashed again
 	// Copy says which copy of the image was hashed: "node", "docker", or the file or registry that the request named.
 	// It is left out if only signatures were checked.
 	Copy string `json:"copy,omitempty"`

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/memo"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/query/overview"
@@ -76,7 +77,10 @@ func (n *Network) releasedDigest(ctx context.Context, name string) digest.Digest
 	return rec.Digest
 }
 
-func (n *Network) isRevoked(ctx context.Context, name string) bool {
+func (n *Network) isRevoked(ctx context.Context, name string, d digest.Digest) bool {
+	if n.Puller.IsThirdParty(name) {
+		return errors.Is(n.Approver.CheckOwner(ctx, name, d, ""), api.ErrRejected)
+	}
 	t, err := n.Catalog.ParseTarget(name)
 	if err != nil {
 		return false

@@ -8,6 +8,7 @@ func (n *Network) buildPulls() error {
 		Catalog:  n.Catalog,
 		Blocks:   n.Validator.Blocks,
 		Rules:    n.Approver,
+		Owners:   n.Approver,
 		Releases: n.Fetcher,
 		Mirror:   n.Puller,
 		Shares:   n.Sharer,

@@ -75,8 +75,16 @@ func (n *Network) Fetch(ctx context.Context, req api.FetchRequest, report func(a
 		Progress:    report,
 		OnFetched:   n.Donor.Forget, // a requested image no longer counts as donated space
 	})
-	if err == nil {
-		got.SignedBy = n.Approver.SignedBy(ctx, got.Ref, digest.Digest(got.Digest))
+	if err != nil {
+		return got, err
+	}
+	got.SignedBy = n.Approver.SignedBy(ctx, got.Ref, digest.Digest(got.Digest))
+	if got.Author != "" {
+		return got, nil
+	}
+	name, reason, err := n.Approver.ReleasedByOwner(ctx, got.Ref, digest.Digest(got.Digest))
+	if name != "" {
+		got.ReleasedBy, got.Verdict.Reasons = name, append(got.Verdict.Reasons, reason)
 	}
 	return got, err
 }

@@ -6,7 +6,8 @@
 //
 //  1. Resolve the name. It may begin with a domain that an author claims.
 //  2. Check blocks.
-//  3. Check the user's rules, unless [Options.SkipRules] gives a reason not to.
+//  3. Check the user's rules, unless [Options.SkipRules] gives a reason not to. Another registry's image also obeys
+//     the revocations of the author who owns its namespace.
 //  4. Choose the source: an author's signed release (package fetch) or another registry (package mirror).
 //  5. Deliver. The source verifies what it downloads.
 //

@@ -35,6 +35,7 @@ type fixture struct {
 	names   fakeNames
 	blocks  fakeBlocks
 	rules   fakeRules
+	owners  fakeOwners
 	sources fakeSources
 }
 
@@ -47,6 +48,7 @@ func newFixture() *fixture {
 		Domains:  &f.names,
 		Blocks:   &f.blocks,
 		Rules:    &f.rules,
+		Owners:   &f.owners,
 		Releases: &f.sources,
 		Mirror:   &f.sources,
 		Shares:   &f.sources,
@@ -56,8 +58,9 @@ func newFixture() *fixture {
 
 // fakeNames implements Catalog and Domains.
 type fakeNames struct {
-	authors  map[string]ledger.AuthorID
-	lookedUp bool
+	authors    map[string]ledger.AuthorID
+	lookedUp   bool
+	contactErr error
 }
 
 func (n *fakeNames) ResolveAuthor(name string) (ledger.AuthorID, error) {
@@ -74,9 +77,10 @@ func (n *fakeNames) ParseTarget(target string) (t authorlog.Target, err error) {
 	return t, err
 }
 
-func (n *fakeNames) HostedName(name string) (string, bool) { return name, false }
-func (n *fakeNames) MeetHost(context.Context, string) bool { return false }
-func (n *fakeNames) Choose(string)                         {}
+func (n *fakeNames) HostedName(name string) (string, bool)          { return name, false }
+func (n *fakeNames) Outdated(ledger.AuthorID) string                { return "" }
+func (n *fakeNames) MeetHost(context.Context, string) (bool, error) { return false, n.contactErr }
+func (n *fakeNames) Choose(string)                                  {}
 
 func (n *fakeNames) WithDomainLookup(_ context.Context, target string, use func() error) error {
 	if err := use(); !errors.Is(err, api.ErrUpstream) || !strings.HasPrefix(target, aliceDomain) {
@@ -129,6 +133,16 @@ func (r *fakeRules) CheckRelease(string) fetch.Approve {
 	return func(context.Context, fetch.Subject) (*ledger.Reason, error) {
 		return nil, r.err
 	}
+}
+
+// fakeOwners refuses every image with err.
+type fakeOwners struct{ err error }
+
+func (*fakeOwners) Owner(context.Context, string) ledger.AuthorID                  { return "" }
+func (*fakeOwners) RequireOwnersLog(context.Context, string, digest.Digest) error  { return nil }
+func (o *fakeOwners) CheckOwnersBlob(context.Context, string, digest.Digest) error { return o.err }
+func (o *fakeOwners) CheckOwner(context.Context, string, digest.Digest, digest.Digest) error {
+	return o.err
 }
 
 // fakeSources implements Releases, Mirror and Shares. Like them, it runs the check that it receives.

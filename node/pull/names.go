@@ -4,10 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
-	"github.com/dockchains/dockchain/node/release/fetch"
 )
 
 // resolve calls try, which pulls or fetches the image named target, and returns its result. target may begin with a
@@ -25,21 +23,6 @@ func resolve[T any](
 		return err
 	})
 	return got, err
-}
-
-// checkUpstream returns the rules for downloading target, an image of another registry. The check also fails if that
-// registry has just turned out to be an author's host, so that nothing is kept or loaded without her verdict.
-func (s *Service) checkUpstream(target string, opts Options) fetch.Approve {
-	check := s.rules(opts).CheckRelease(target)
-	if s.deps.Domains == nil {
-		return check
-	}
-	return func(ctx context.Context, subject fetch.Subject) (*ledger.Reason, error) {
-		if isHers := s.deps.Domains.MeetHost(ctx, target); isHers {
-			return nil, fmt.Errorf("%w: %s has become the name of a release; ask for it again", api.ErrNotFound, target)
-		}
-		return check(ctx, subject)
-	}
 }
 
 // repository resolves blob.Name, an author's repository such as alice/app, to AUTHOR-ID/REPO.

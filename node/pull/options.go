@@ -25,6 +25,10 @@ type Options struct {
 	OnFetched func(metainfo.Infohash)
 }
 
+// obeysOwners reports whether an image of another registry is refused if the owner of its namespace has revoked it. That
+// is no rule of the user's, so it also holds for what is only stored.
+func (o Options) obeysOwners() bool { return o.SkipRules == 0 || o.SkipRules == StoreOnly }
+
 func (o Options) notifyFetched(got api.Fetched) {
 	if o.OnFetched == nil {
 		return

@@ -33,6 +33,15 @@ func (s *Service) pull(ctx context.Context, req transfers.PullRequest, opts Opti
 	if !s.deps.Mirror.IsThirdParty(req.Target) {
 		return s.deps.Releases.PullReleased(ctx, req)
 	}
+	req.Approver = upstreamApprover{service: s, target: req.Target, rules: req.Approver, opts: opts}
+	got, err := s.pullUpstream(ctx, req, opts)
+	if owner := s.deps.Owners.Owner(ctx, req.Target); owner != "" {
+		got.OutdatedLog = s.deps.Catalog.Outdated(owner)
+	}
+	return got, err
+}
+
+func (s *Service) pullUpstream(ctx context.Context, req transfers.PullRequest, opts Options) (transfers.Pulled, error) {
 	if s.deps.OnPull == nil {
 		return s.deps.Mirror.PullUpstream(ctx, opts.Requester, req)
 	}
@@ -64,6 +73,11 @@ func (s *Service) Open(ctx context.Context, blob Blob, opts Options) (transfers.
 	}
 	if err := s.rules(opts).CheckOpen(ctx, opts.Requester, blob.Name, blob.Digest); err != nil {
 		return nil, err
+	}
+	if thirdParty && opts.obeysOwners() {
+		if err := s.deps.Owners.CheckOwnersBlob(ctx, blob.Name, blob.Digest); err != nil {
+			return nil, err
+		}
 	}
 	if thirdParty {
 		return s.deps.Mirror.OpenUpstream(ctx, opts.Requester, blob.Name, blob.Digest)
@@ -110,7 +124,7 @@ func (s *Service) fetch(ctx context.Context, req api.FetchRequest, opts Options)
 	}
 	if ok {
 		var subject fetch.Subject
-		check := s.checkUpstream(req.Target, opts)
+		check := s.checkUpstream(shared.String(), opts)
 		note := func(ctx context.Context, resolved fetch.Subject) (*ledger.Reason, error) {
 			subject = resolved
 			return check(ctx, resolved)
@@ -121,7 +135,8 @@ func (s *Service) fetch(ctx context.Context, req api.FetchRequest, opts Options)
 		}
 		return got, err
 	}
-	return s.deps.Releases.FetchReleased(ctx, req, s.rules(opts).CheckRelease(req.Target), opts.Progress)
+	req.Resumes = opts.SkipRules == AlreadyApproved
+	return s.deps.Releases.FetchReleased(ctx, req, s.checkFetch(req.Target, opts), opts.Progress)
 }
 
 // Download caches one platform of an image from another registry. Like a client's pull, it tries nearby nodes first. d

@@ -86,6 +86,30 @@ func TestSkipRules(t *testing.T) {
 	}
 }
 
+// docs/trust.md: an owner's revocation also applies to what is only stored, and an unknown host gives no image at all.
+func TestChecksOfOtherRegistries(t *testing.T) {
+	t.Parallel()
+	for _, r := range routes {
+		if r.source == "release" {
+			continue
+		}
+		for skip, obeysOwner := range map[Exemption]bool{0: true, StoreOnly: true, InspectOnly: false, AlreadyApproved: false} {
+			f := newFixture()
+			f.owners.err = api.ErrRejected
+			if obeysOwner {
+				f.check(t, r.request, Options{SkipRules: skip}, "", api.ErrRejected)
+			} else {
+				f.check(t, r.request, Options{SkipRules: skip}, r.source, nil)
+			}
+			if !strings.HasPrefix(r.request, "open") {
+				f = newFixture()
+				f.names.contactErr = api.ErrUnchecked
+				f.check(t, r.request, Options{SkipRules: skip}, "", api.ErrUnchecked)
+			}
+		}
+	}
+}
+
 // An embedding program's own check still runs if no rule applies.
 func TestCallersApprover(t *testing.T) {
 	t.Parallel()

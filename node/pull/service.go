@@ -30,6 +30,7 @@ type Deps struct {
 	Domains  Domains // nil if domains are never looked up
 	Blocks   Blocks
 	Rules    Rules
+	Owners   Owners
 	Releases Releases
 	Mirror   Mirror
 	Shares   Shares
@@ -51,6 +52,7 @@ type Catalog interface {
 	ParseTarget(target string) (authorlog.Target, error)
 	ResolveAuthor(name string) (ledger.AuthorID, error)
 	HostedName(name string) (_ string, isForeign bool)
+	Outdated(ledger.AuthorID) (warning string)
 }
 
 // Domains finds the authors of claimed domains. It is implemented by claims.Names.
@@ -58,8 +60,9 @@ type Domains interface {
 	// WithDomainLookup calls use. If the image name target begins with a domain that hosts no registry, it looks up
 	// the author who owns the domain, and may then call use a second time.
 	WithDomainLookup(ctx context.Context, target string, use func() error) error
-	// MeetHost reports whether the registry of target has turned out to be its author's host.
-	MeetHost(ctx context.Context, target string) (isHers bool)
+	// MeetHost reports whether the registry of target has turned out to be its author's host. It fails if
+	// that is unknown.
+	MeetHost(ctx context.Context, target string) (isHers bool, _ error)
 	// Choose records that the user wants the images of target's author from the whole network.
 	Choose(target string)
 }
@@ -77,6 +80,15 @@ type Rules interface {
 	CheckPull(who access.Requester, target string) (check transfers.Approver, ok bool)
 	CheckOpen(ctx context.Context, who access.Requester, name string, d digest.Digest) error
 	CheckRelease(target string) fetch.Approve
+}
+
+// Owners applies the log of a namespace's verified owner to that registry's images. It is implemented by
+// trustpolicy.Approver.
+type Owners interface {
+	Owner(ctx context.Context, target string) ledger.AuthorID
+	CheckOwner(ctx context.Context, target string, d, parent digest.Digest) error
+	CheckOwnersBlob(ctx context.Context, name string, d digest.Digest) error
+	RequireOwnersLog(ctx context.Context, target string, d digest.Digest) error
 }
 
 // Releases is the source of images that authors have signed. See [fetch.Fetcher].

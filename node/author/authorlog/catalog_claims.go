@@ -25,6 +25,10 @@ type Claims interface {
 	// given as HOST/REPO. rest is the part of REPO after the namespace. If ask is set, it contacts the registry to
 	// check claims that are not verified yet.
 	NamespaceOf(ctx context.Context, repository string, ask bool) (author ledger.AuthorID, rest string)
+	// NamespaceFailure returns an error if a failed request has left a claim to such a namespace unverified.
+	NamespaceFailure(repository string) error
+	// RevokersOf returns the authors whose revocations apply to the images of repository, and its path in their logs.
+	RevokersOf(ctx context.Context, repository string) (authors []ledger.AuthorID, rest string)
 	// OnEntries is called with newly indexed entries, and OnLogRemoved after a log was deleted.
 	OnEntries([]*ledger.Entry)
 	OnLogRemoved(ledger.AuthorID)
@@ -50,5 +54,9 @@ func (noClaims) NamesOf(ledger.AuthorID) []api.Name       { return nil }
 func (noClaims) OnEntries([]*ledger.Entry)                {}
 func (noClaims) OnLogRemoved(ledger.AuthorID)             {}
 func (noClaims) OnTrustChanged()                          {}
+
+func (noClaims) NamespaceFailure(string) error { return nil }
+
+func (noClaims) RevokersOf(context.Context, string) ([]ledger.AuthorID, string) { return nil, "" }
 
 func (noClaims) NamespaceOf(context.Context, string, bool) (ledger.AuthorID, string) { return "", "" }

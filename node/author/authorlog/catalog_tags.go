@@ -39,7 +39,7 @@ func (c *Catalog) TagsWarning(name string) string {
 	if err != nil {
 		return ""
 	}
-	return c.Behind(t.Author)
+	return c.Outdated(t.Author)
 }
 
 // TagsOf returns the tags of AUTHOR/REPO that point to digest d.
@@ -103,7 +103,7 @@ func (c *Catalog) tagsAfter(t Target, after string, limit int) (all []ledger.Tag
 
 // NotFoundError returns an ErrNotFound for t that suggests similar tags or repositories.
 func (c *Catalog) NotFoundError(t Target) error {
-	if behind := c.Behind(t.Author); behind != "" {
+	if behind := c.Outdated(t.Author); behind != "" {
 		return fmt.Errorf("%w: no release of %s is known, but %s", api.ErrNotFound, t.Text, behind)
 	}
 	if t.Magnet != nil {

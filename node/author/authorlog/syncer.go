@@ -69,13 +69,11 @@ type Syncer struct {
 	outages      outages
 	partReaders  partReaders
 
-	hostLock     transfers.KeyedMutex // one request at a time to an author's host
-	hostRequests *lru.LRU[ledger.AuthorID, hostRequest]
-	hostIsLate   chan struct{}
+	hostLock   transfers.KeyedMutex // one request at a time to an author's host
+	hostIsLate chan struct{}
 
-	keeperTasks    *transfers.Tasks[time.Time] // the running requests to keepers, with their starts
-	keeperRequests *lru.LRU[ledger.AuthorID, hostRequest]
-	spreading      sync.WaitGroup // the calls of Spread for entries from keepers
+	keeperTasks *transfers.Tasks[time.Time] // the running requests to keepers, with their starts
+	spreading   sync.WaitGroup              // the calls of Spread for entries from keepers
 
 	Deferred      DeferredLog
 	Notices       *notices.Service
@@ -105,11 +103,9 @@ func NewSyncer(deps SyncerDeps, log *slog.Logger) *Syncer {
 		partReaders:  newPartReaders(),
 		holdersAsked: lru.New[string, time.Time](maxRefreshStates),
 
-		hostRequests: lru.New[ledger.AuthorID, hostRequest](maxRefreshStates),
-		hostIsLate:   make(chan struct{}, 1),
+		hostIsLate: make(chan struct{}, 1),
 
-		keeperTasks:    transfers.NewTasks[time.Time](maxKeeperRequests, keeperTimeout),
-		keeperRequests: lru.New[ledger.AuthorID, hostRequest](maxRefreshStates),
+		keeperTasks: transfers.NewTasks[time.Time](maxKeeperRequests, keeperTimeout),
 
 		ownLogReaders: make(chan peer.ID, maxOwnLogReaders),
 		ownLogCopied:  make(chan struct{}, 1),

@@ -44,6 +44,22 @@ func (syncer *Syncer) HostedHead(author ledger.AuthorID) ([]byte, error) {
 
 // FetchFromHost fetches or updates author's log from the node at domain, as a peer or else by HTTPS.
 func (syncer *Syncer) FetchFromHost(ctx context.Context, author ledger.AuthorID, domain string) error {
+	began := time.Now()
+	err := syncer.fetchFromHost(ctx, author, domain)
+	if errors.Is(ctx.Err(), context.Canceled) { // the host is not at fault
+		return err
+	}
+	requests := syncer.deps.Validator.hostRequests
+	last, _ := requests.Get(author)
+	last.began, last.err = began, err
+	if err == nil {
+		last.answered = began
+	}
+	requests.Set(author, last)
+	return err
+}
+
+func (syncer *Syncer) fetchFromHost(ctx context.Context, author ledger.AuthorID, domain string) error {
 	syncer.deps.Quotas.State.MarkRequested(author)
 	defer syncer.deps.Quotas.State.MarkAwaited(author)()
 	if p := syncer.deps.Hosts.Connect(ctx, domain); p != "" {
@@ -84,14 +100,8 @@ func (syncer *Syncer) fetchByHTTPS(ctx context.Context, author ledger.AuthorID, 
 	return syncer.addCopy(ctx, author, tiledLog{log, author}, head.extras)
 }
 
-// A hostRequest is the last request to an author's host or keeper.
-type hostRequest struct {
-	began     time.Time
-	hasFailed bool
-}
-
 // askHost updates author's log from her host, if she has one. It leaves out a host that was asked within maxAge, or has
-// lately failed.
+// lately timed out.
 func (syncer *Syncer) askHost(ctx context.Context, author ledger.AuthorID, maxAge time.Duration) {
 	domain, oldest := syncer.deps.Hosts.Of(author), time.Now().Add(-maxAge)
 	if domain == "" || author == syncer.deps.Me.ID {
@@ -102,18 +112,17 @@ func (syncer *Syncer) askHost(ctx context.Context, author ledger.AuthorID, maxAg
 		return
 	}
 	defer unlock()
-	last, _ := syncer.hostRequests.Get(author)
-	if last.began.After(oldest) || (last.hasFailed && time.Since(last.began) < unreachableTTL) {
+	last, _ := syncer.deps.Validator.hostRequests.Get(author)
+	isSilent := last.hasTimedOut() && time.Since(last.began) < unreachableTTL
+	if last.began.After(oldest) || isSilent {
 		return
 	}
-	began := time.Now()
 	limited, cancel := context.WithTimeout(ctx, refreshTimeout)
 	defer cancel()
 	err = syncer.FetchFromHost(limited, author, domain)
 	if ctx.Err() != nil {
 		return
 	}
-	syncer.hostRequests.Set(author, hostRequest{began, err != nil})
 	if err != nil {
 		syncer.log.Debug("cannot fetch a log from its host", "host", domain, "err", err)
 	}

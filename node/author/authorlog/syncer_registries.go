@@ -1,6 +1,7 @@
 package authorlog
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -21,6 +22,8 @@ import (
 const (
 	// keeperWait is how long after its start a request to a keeper is waited for. It goes on for up to keeperTimeout.
 	keeperWait, keeperTimeout = 5 * time.Second, 2 * time.Minute
+	// changedLogWait is how long fetch and verify wait for a log that is known to have changed.
+	changedLogWait = 45 * time.Second
 	// keeperTTL is how long a keeper's answer is good enough for pulls.
 	keeperTTL = time.Minute
 	// keeperPollInterval is just under an hour, which keeps a verdict younger than recentLookup.
@@ -53,20 +56,29 @@ func (syncer *Syncer) fetchFromRegistry(ctx context.Context, author ledger.Autho
 	if contact.Size <= before { // otherwise the log was evicted
 		known = append(known, contact.Digest)
 	}
-	log, d, err := keepers.OpenLog(ctx, namespace, known...)
+	setOutdated := func(is bool) {
+		contact.IsOutdated = is
+		keepers.SetContact(author, namespace, contact)
+	}
+	log, _, err := keepers.WatchLog(ctx, namespace, func() { setOutdated(true) }, known...)
+	if log != nil && log.Author != author {
+		err = fmt.Errorf("%w: %s has the log of another author", api.ErrRegistryNotFound, namespace)
+	}
 	switch {
+	case errors.Is(err, api.ErrRegistryNotFound):
+		setOutdated(false)
+		return err
 	case err != nil:
 		return err
 	case log == nil:
-	case log.Author != author:
-		return fmt.Errorf("%w: %s has the log of another author", api.ErrRegistryNotFound, namespace)
-	default:
-		if _, err := syncer.ImportKept(ctx, log); err != nil {
-			return err
-		}
-		contact.Size = log.Head.Index + 1
+		contact.At = began
+		setOutdated(false)
+		return nil
 	}
-	keepers.SetContact(author, namespace, registrykeeper.Contact{Digest: d, Size: contact.Size, At: began})
+	if _, err := syncer.ImportKept(ctx, log); err != nil {
+		return fmt.Errorf("reading the log at %s: %w", namespace, err)
+	}
+	keepers.SetContact(author, namespace, log.Contact(began))
 	return nil
 }
 
@@ -108,14 +120,57 @@ func (syncer *Syncer) AskKeeperIfStale(ctx context.Context, author ledger.Author
 	syncer.askKeeper(author, keeperTTL)(ctx)
 }
 
+// AskKeeperForNews is [Syncer.AskKeeperIfStale] for something that the stored log lacks. Only an answer of the last
+// moment is good enough.
+func (syncer *Syncer) AskKeeperForNews(ctx context.Context, author ledger.AuthorID) {
+	syncer.askKeeper(author, refreshTTL)(ctx)
+}
+
+// RequireKept fails with [api.ErrUnchecked] if author's verified keeper has shown a changed log that cannot be read,
+// because the change may be a revocation. Only in that case does it send a request, or wait for one.
+func (syncer *Syncer) RequireKept(ctx context.Context, author ledger.AuthorID) error {
+	if _, contact := syncer.deps.Keepers.OfVerified(author); !contact.IsOutdated {
+		return nil
+	}
+	awaitRequest(ctx, syncer.startKeeperRequest(author, refreshTTL), changedLogWait)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	namespace, contact := syncer.deps.Keepers.OfVerified(author)
+	if !contact.IsOutdated {
+		return nil
+	}
+	last, _ := syncer.deps.Validator.keeperRequests.Get(author)
+	return fmt.Errorf("%w whether the image is revoked: its author's log at %s has changed, and cannot be read: %v",
+		api.ErrUnchecked, namespace, cmp.Or(last.failure(), errNoAnswer))
+}
+
 // askKeeper starts a request to author's keeper, unless one is running, or has begun within maxAge.
 func (syncer *Syncer) askKeeper(author ledger.AuthorID, maxAge time.Duration) (wait func(context.Context)) {
-	none := func(context.Context) {}
-	if author == syncer.deps.Me.ID || syncer.deps.Keepers.Named(author) == "" {
-		return none
+	request := syncer.startKeeperRequest(author, maxAge)
+	return func(ctx context.Context) { awaitRequest(ctx, request, keeperWait) }
+}
+
+// awaitRequest waits until request, which may be nil, has ended or has run for limit.
+func awaitRequest(ctx context.Context, request *transfers.Task[time.Time], limit time.Duration) {
+	if request == nil {
+		return
 	}
-	if last, ok := syncer.keeperRequests.Get(author); ok && syncer.ageOf(last) < maxAge {
-		return none
+	select {
+	case <-request.Done:
+	case <-time.After(limit - time.Since(request.Value)):
+	case <-ctx.Done():
+	}
+}
+
+// startKeeperRequest returns the running request to author's keeper, or a new one. It returns nil if none is due.
+func (syncer *Syncer) startKeeperRequest(author ledger.AuthorID, maxAge time.Duration) *transfers.Task[time.Time] {
+	if author == syncer.deps.Me.ID || syncer.deps.Keepers.Named(author) == "" {
+		return nil
+	}
+	last, ok := syncer.deps.Validator.keeperRequests.Get(author)
+	if ok && !last.isRunning && syncer.ageOf(last) < maxAge {
+		return nil
 	}
 	poll := func(ctx context.Context, _ *transfers.Task[time.Time]) error {
 		syncer.pollKeeper(ctx, author)
@@ -123,20 +178,14 @@ func (syncer *Syncer) askKeeper(author ledger.AuthorID, maxAge time.Duration) (w
 	}
 	request, leave, err := syncer.keeperTasks.Join(string(author), time.Now, poll)
 	if err != nil {
-		return none
+		return nil
 	}
 	leave() // it goes on without waiters
-	return func(ctx context.Context) {
-		select {
-		case <-request.Done:
-		case <-time.After(keeperWait - time.Since(request.Value)):
-		case <-ctx.Done():
-		}
-	}
+	return request
 }
 
 // ageOf uses the wall clock, which goes on while the machine sleeps.
-func (syncer *Syncer) ageOf(r hostRequest) time.Duration {
+func (syncer *Syncer) ageOf(r logRequest) time.Duration {
 	return syncer.deps.Validator.deps.Clock.Now().Round(0).Sub(r.began).Abs()
 }
 
@@ -145,6 +194,9 @@ func (syncer *Syncer) pollKeeper(ctx context.Context, author ledger.AuthorID) {
 	ctx, cancel := context.WithTimeout(ctx, keeperTimeout)
 	defer cancel()
 	began, before := syncer.deps.Validator.deps.Clock.Now(), syncer.LocalSize(ctx, author)
+	requests := syncer.deps.Validator.keeperRequests
+	last, _ := requests.Get(author)
+	requests.Set(author, logRequest{began: began, err: last.err, isRunning: true})
 	var err error
 	for asked := ""; err == nil && syncer.deps.Keepers.Named(author) != asked; {
 		asked, err = syncer.deps.Keepers.Verified(ctx, author)
@@ -152,8 +204,11 @@ func (syncer *Syncer) pollKeeper(ctx context.Context, author ledger.AuthorID) {
 			err = syncer.fetchFromRegistry(ctx, author, asked)
 		}
 	}
-	isAnswer := err == nil || errors.Is(err, api.ErrRegistryNotFound)
-	syncer.keeperRequests.Set(author, hostRequest{began: began, hasFailed: !isAnswer})
+	ended := logRequest{began: began, err: err}
+	if errors.Is(err, api.ErrRegistryNotFound) { // that is an answer
+		ended.err = nil
+	}
+	requests.Set(author, ended)
 	if err != nil {
 		syncer.log.Debug("cannot fetch a log from its keeper", "author", author, "err", err)
 	}
@@ -174,7 +229,7 @@ func (syncer *Syncer) pollKeepersLoop(ctx context.Context) {
 		needed := syncer.deps.Quotas.neededAuthors()
 		for _, author := range authors {
 			maxAge := keeperPollInterval
-			if last, _ := syncer.keeperRequests.Get(author); last.hasFailed {
+			if last, _ := syncer.deps.Validator.keeperRequests.Get(author); last.err != nil {
 				maxAge = keeperRetry
 			}
 			if needed[author] || syncer.deps.Quotas.IsInUse(author) {

@@ -72,9 +72,11 @@ func (k *fakeKeeper) Document(_ context.Context, _ upstream.Ref, d digest.Digest
 	return nil, err
 }
 
-func (k *fakeKeeper) KeeperOf(ledger.AuthorID) (string, bool)      { return "hub.example/alice", true }
-func (k *fakeKeeper) CheckKeeper(context.Context, ledger.AuthorID) {}
-func (k *fakeKeeper) WithKeepers() []ledger.AuthorID               { return []ledger.AuthorID{k.author.ID} }
+func (k *fakeKeeper) KeeperOf(ledger.AuthorID) (string, bool)            { return "hub.example/alice", true }
+func (k *fakeKeeper) CheckKeeper(context.Context, ledger.AuthorID) error { return nil }
+func (k *fakeKeeper) KeptLog(string) registrykeeper.Contact              { return registrykeeper.Contact{} }
+func (k *fakeKeeper) SetKeptLog(string, registrykeeper.Contact)          {}
+func (k *fakeKeeper) WithKeepers() []ledger.AuthorID                     { return []ledger.AuthorID{k.author.ID} }
 
 func TestKeeperIsPolledHourlyWhileInUse(t *testing.T) {
 	t.Parallel()

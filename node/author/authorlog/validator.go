@@ -39,12 +39,16 @@ type Validator struct {
 	newer      newerHeads
 	incomplete *incompleteLogs
 	notices    *notices.Store
+
+	hostRequests, keeperRequests *lru.LRU[ledger.AuthorID, logRequest] // the Syncer writes them
 }
 
 // NewValidator returns a Validator with the blocks saved in deps.Store.
 func NewValidator(rule policy.Rule, deps ValidatorDeps, log *slog.Logger) (_ *Validator, err error) {
 	v := &Validator{deps: deps, log: log, Rule: rule, Verdicts: NewVerdictCache()}
 	v.newer.byAuthor = lru.New[ledger.AuthorID, newerHead](maxNewerHeads)
+	v.hostRequests = lru.New[ledger.AuthorID, logRequest](maxRefreshStates)
+	v.keeperRequests = lru.New[ledger.AuthorID, logRequest](maxRefreshStates)
 	if v.Blocks, err = openBlocks(deps.Store.Storage(), v.Invalidate, deps.ParseTarget); err != nil {
 		return nil, err
 	}

@@ -47,6 +47,9 @@ func (j *Validator) addAsOf(v ledger.Verdict, author ledger.AuthorID) ledger.Ver
 	}
 	st := j.notices.Status(author)
 	keeper, asked := j.deps.Keepers.AsOf(author, st.Log.Rank)
+	if outage := j.outageReason(author); outage != "" {
+		v.Reasons[i].AddCaveat("However, " + outage + ".")
+	}
 	switch file := j.describeFile(author, st); {
 	case j.deps.Hosts.IsConfined(author):
 		v.Reasons[i].AddCaveat(fmt.Sprintf("That is as of entry %d. Only %s and neighbours are asked, and nothing is announced, "+

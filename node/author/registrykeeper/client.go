@@ -41,25 +41,34 @@ func refOf(namespace string) (upstream.Ref, error) {
 // OpenLog returns the log at namespace, and the digest of its manifest. If that is one of known, it downloads nothing,
 // and the log is nil. If there is no log, the error is [api.ErrRegistryNotFound].
 func (c Client) OpenLog(ctx context.Context, namespace string, known ...digest.Digest) (*Log, digest.Digest, error) {
-	log, d, err := c.openLog(ctx, namespace, slices.DeleteFunc(known, func(d digest.Digest) bool { return d == "" }))
+	return c.WatchLog(ctx, namespace, func() {}, known...)
+}
+
+// WatchLog is [Client.OpenLog], but calls onChange as soon as the registry has shown a digest that is not known, which
+// may be long before the log is read or fails. It may call it again.
+func (c Client) WatchLog(
+	ctx context.Context, namespace string, onChange func(), known ...digest.Digest,
+) (*Log, digest.Digest, error) {
+	log, d, err := c.openLog(ctx, namespace, onChange, slices.DeleteFunc(known, func(d digest.Digest) bool { return d == "" }))
 	if err != nil {
 		return nil, "", fmt.Errorf("reading %s:%s: %w", Repository(namespace), LogTag, err)
 	}
 	return log, d, nil
 }
 
-func (c Client) openLog(ctx context.Context, namespace string, known []digest.Digest) (*Log, digest.Digest, error) {
+func (c Client) openLog(ctx context.Context, namespace string, onChange func(), known []digest.Digest) (*Log, digest.Digest, error) {
 	ref, err := refOf(namespace)
 	if err != nil {
 		return nil, "", err
 	}
-	manifest, d, err := c.changedManifest(upstream.Promptly(ctx), ref, known) // nobody waits for a registry that is down
+	manifest, d, err := c.changedManifest(upstream.Promptly(ctx), ref, onChange, known) // nobody waits for a registry that is down
 	if errors.Is(err, api.ErrRegistryRateLimited) {
-		manifest, d, err = c.changedManifest(ctx, ref, known)
+		manifest, d, err = c.changedManifest(ctx, ref, onChange, known)
 	}
 	if err != nil || slices.Contains(known, d) {
 		return nil, d, err
 	}
+	onChange()
 	log, err := openLog(ctx, manifest, func(ctx context.Context, want image.Descriptor) ([]byte, error) {
 		b, err := c.Registries.Document(ctx, ref, want.Digest, want.Size)
 		if err != nil { // a missing layer does not mean that there is no log
@@ -73,11 +82,18 @@ func (c Client) openLog(ctx context.Context, namespace string, known []digest.Di
 	return log, log.Digest, nil
 }
 
-// changedManifest returns the manifest of ref and its digest. It may leave out a manifest whose digest is known.
-func (c Client) changedManifest(ctx context.Context, ref upstream.Ref, known []digest.Digest) ([]byte, digest.Digest, error) {
+// changedManifest returns the manifest of ref and its digest. It may leave out a manifest whose digest is known. It
+// calls onChange before the download if HEAD has shown another digest.
+func (c Client) changedManifest(
+	ctx context.Context, ref upstream.Ref, onChange func(), known []digest.Digest,
+) ([]byte, digest.Digest, error) {
 	if len(known) > 0 {
-		if d, err := c.Registries.Head(ctx, ref); err != nil || slices.Contains(known, d) {
+		d, err := c.Registries.Head(ctx, ref)
+		if err != nil || slices.Contains(known, d) {
 			return nil, d, err
+		}
+		if d != "" {
+			onChange()
 		}
 	}
 	_, manifest, err := c.Registries.Manifest(ctx, ref)
@@ -92,7 +108,7 @@ func (c Client) ProofDigest(ctx context.Context, namespace string, want digest.D
 		return "", err
 	}
 	ref.Tag = nameproof.Tag
-	_, d, err := c.changedManifest(ctx, ref, []digest.Digest{want})
+	_, d, err := c.changedManifest(ctx, ref, func() {}, []digest.Digest{want})
 	if errors.Is(err, api.ErrRegistryNotFound) {
 		return "", nil
 	}

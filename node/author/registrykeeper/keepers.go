@@ -1,6 +1,7 @@
 package registrykeeper
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -17,6 +18,8 @@ const (
 	// PeersFirst is how long peers may be silent before a keeper is asked for the same content.
 	PeersFirst  = time.Second
 	maxContacts = 4096
+	// saveInterval is how far the saved time of a contact may lag while the log stays the same.
+	saveInterval = 30 * time.Minute
 )
 
 var errNoKeeper = errors.New("no registry is known to keep the author's releases")
@@ -25,8 +28,11 @@ var errNoKeeper = errors.New("no registry is known to keep the author's releases
 type Names interface {
 	// KeeperOf returns the namespace that author's log names and claims, or "", and whether that claim is verified.
 	KeeperOf(author ledger.AuthorID) (namespace string, isVerified bool)
-	// CheckKeeper verifies that claim, unless it has just failed.
-	CheckKeeper(ctx context.Context, author ledger.AuthorID)
+	// CheckKeeper verifies that claim, unless it was just denied. It returns the error of a failed request.
+	CheckKeeper(ctx context.Context, author ledger.AuthorID) error
+	// KeptLog and SetKeptLog keep the last contact with the verified keeper namespace across restarts.
+	KeptLog(namespace string) Contact
+	SetKeptLog(namespace string, c Contact)
 	// WithKeepers returns the authors whose logs name a keeper.
 	WithKeepers() []ledger.AuthorID
 }
@@ -49,9 +55,11 @@ type Keepers struct {
 
 // A Contact is the last answer about an author's log that this node has taken in.
 type Contact struct {
-	Digest digest.Digest // of the manifest
-	Size   uint64
-	At     time.Time // when the request began
+	Digest digest.Digest `json:"digest,omitempty"` // of the manifest
+	Size   uint64        `json:"size,omitempty"`
+	At     time.Time     `json:"at,omitzero"` // when the request began
+	// IsOutdated means that the registry has since shown another manifest, whose log the node has not taken in.
+	IsOutdated bool `json:"outdated,omitempty"`
 }
 
 type contactKey struct {
@@ -89,10 +97,10 @@ func (k *Keepers) Verified(ctx context.Context, author ledger.AuthorID) (namespa
 	if k.Named(author) == "" {
 		return "", errNoKeeper
 	}
-	k.deps.Names.CheckKeeper(ctx, author)
+	err := k.deps.Names.CheckKeeper(ctx, author)
 	namespace, isVerified := k.deps.Names.KeeperOf(author)
 	if !isVerified {
-		return "", api.ErrUnproven
+		return "", cmp.Or(err, api.ErrUnproven)
 	}
 	return namespace, nil
 }
@@ -105,13 +113,33 @@ func (k *Keepers) IsVerified(author ledger.AuthorID, namespace string) bool {
 
 // LastContact returns what [Keepers.SetContact] has recorded, or the zero Contact.
 func (k *Keepers) LastContact(author ledger.AuthorID, namespace string) Contact {
-	c, _ := k.contacts.Get(contactKey{author, namespace})
+	c, ok := k.contacts.Get(contactKey{author, namespace})
+	if !ok && k.IsVerified(author, namespace) {
+		return k.deps.Names.KeptLog(namespace)
+	}
 	return c
 }
 
-// SetContact records that this node has all that namespace had of author's log.
+// SetContact records what this node has seen of author's log at namespace. If that is her verified keeper, the record
+// outlives a restart, so that one HEAD request still shows a change.
 func (k *Keepers) SetContact(author ledger.AuthorID, namespace string, c Contact) {
 	k.contacts.Set(contactKey{author, namespace}, c)
+	if !k.IsVerified(author, namespace) {
+		return
+	}
+	saved := k.deps.Names.KeptLog(namespace)
+	hasChanged := saved.Digest != c.Digest || saved.IsOutdated != c.IsOutdated
+	if hasChanged || c.At.Sub(saved.At).Abs() > saveInterval {
+		k.deps.Names.SetKeptLog(namespace, c)
+	}
+}
+
+// OfVerified returns author's verified keeper, or "", and the last contact with it. It uses no network.
+func (k *Keepers) OfVerified(author ledger.AuthorID) (namespace string, _ Contact) {
+	if namespace = k.Named(author); namespace == "" || !k.IsVerified(author, namespace) {
+		return "", Contact{}
+	}
+	return namespace, k.LastContact(author, namespace)
 }
 
 // AsOf returns author's verified keeper, and when it last had exactly the size entries of the local log. namespace is

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
@@ -89,6 +90,11 @@ func (l *Log) readHead(b []byte) (err error) {
 	}
 	l.Author, l.Uploaded = l.Head.Author(), min(h.Uploaded, l.checkpoint.Size)
 	return nil
+}
+
+// Contact returns the record of a request that began at the given time, and has brought all of l.
+func (l *Log) Contact(began time.Time) Contact {
+	return Contact{Digest: l.Digest, Size: l.checkpoint.Size, At: began}
 }
 
 // Checkpoint returns the log's checkpoint, both parsed and as a signed note.

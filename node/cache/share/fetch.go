@@ -48,6 +48,9 @@ type SharedName struct {
 	more    int // number of further authors who share the image but are not listed
 }
 
+// String returns the name with its host.
+func (n SharedName) String() string { return n.ref.String() }
+
 // Lookup reports whether target names an image of another registry, and finds the authors who share it with peers. For
 // a name without a host, ok is true only if somebody shares it, because the name may belong to an unknown author. ok
 // is always false if the node is offline.

@@ -59,7 +59,7 @@ func (x Service) Show(ctx context.Context, text string) (api.Shown, error) {
 	if err != nil {
 		return api.Shown{}, err
 	}
-	s.LogSize, s.Behind = head.Size, x.deps.Catalog.Behind(rec.Author)
+	s.LogSize, s.Behind = head.Size, x.deps.Catalog.Outdated(rec.Author)
 	s.LooksLike = x.looksLike(ctx, rec)
 	if s.Tags, err = x.siblingTags(rec); err != nil {
 		return api.Shown{}, err

@@ -61,6 +61,9 @@ func (x Service) showCached(ctx context.Context, m cachedMatch) (s api.Shown, er
 	if err != nil {
 		return s, err
 	}
+	if s.Revoked, err = x.deps.Approver.OwnersRevocation(ctx, m.name, m.Root.Digest, ""); err != nil {
+		return s, err
+	}
 	return s, x.addCachedDetails(ctx, s.Cached, m)
 }
 

@@ -127,7 +127,7 @@ func (r *Reader) judgeAll(ctx context.Context, used []usedImage, withSite bool) 
 		e := evidence{u, held, holders.Offered[i], outlooks[i], withSite}
 		img := e.judge()
 		isPublished := ids[i].Repository == ""
-		if isPublished && r.deps.IsRevoked(ctx, u.Name) {
+		if r.deps.IsRevoked(ctx, u.Name, u.Digest) {
 			img.Fails, img.Reason = true, "its author has revoked it"
 			img.Fix = "use another release, and run dockchain rm " + u.Name
 		}

@@ -55,8 +55,9 @@ type Deps struct {
 	GlobalName func(name string) string
 	// Released returns the digest that the name of a published image means, or "".
 	Released func(ctx context.Context, name string) digest.Digest
-	// IsRevoked reports whether name is that of a published image which its author has revoked.
-	IsRevoked func(ctx context.Context, name string) bool
+	// IsRevoked reports whether the image d is refused as name, because its author or the owner of its namespace has
+	// revoked it.
+	IsRevoked func(ctx context.Context, name string, d digest.Digest) bool
 	// CheckRules reports whether an image needs signatures, and whether the stored ones are too few.
 	CheckRules func(ctx context.Context, name string, d digest.Digest) (hasRule, isUnsigned bool)
 	Now        func() time.Time

@@ -69,11 +69,24 @@ func (f *Fetcher) FetchTarget(
 	stall, ctx := transfers.NewStall(ctx, timeout, api.ErrTimeout)
 	defer stall.Cancel(nil)
 	f.deps.Syncer.AskKeeper(ctx, t)
+	requireKept := func(author ledger.AuthorID) error {
+		if req.Behind || req.Resumes {
+			return nil
+		}
+		defer stall.Progressed()
+		return transfers.StallError(ctx, f.deps.Syncer.RequireKept(ctx, author))
+	}
+	if err := requireKept(t.Author); err != nil {
+		return api.Fetched{}, err
+	}
 	c, got, err := f.findAndObtain(ctx, t, approvalRequest{req, approve}, lease, stall, report)
 	if err != nil {
 		return api.Fetched{}, t.WrapNotFound(transfers.StallError(ctx, api.SpaceError(err)))
 	}
 	defer got.export.Abort(errExportAborted)
+	if err := requireKept(c.Publisher()); err != nil { // her log, and so her keeper, may have become known only now
+		return api.Fetched{}, err
+	}
 	if t, err = f.deps.Catalog.FollowMoves(t); err != nil {
 		return api.Fetched{}, err
 	}

@@ -56,7 +56,7 @@ func (f *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest) (
 	f.deps.Syncer.AskKeeperIfStale(ctx, t.Author)
 	root, err := f.pullLatest(ctx, req, t, o)
 	endPhase()
-	got := transfers.Pulled{Root: root}
+	got := transfers.Pulled{Root: root, OutdatedLog: f.deps.Catalog.Outdated(t.Author)}
 	f.RecordResolved(req, repo, o, got, err)
 	return got, err
 }

@@ -83,6 +83,7 @@ var errorMappings = []struct {
 	{api.ErrUpstreamDenied, http.StatusForbidden, "DENIED"},
 	{api.ErrUpstreamLimited, http.StatusTooManyRequests, "TOOMANYREQUESTS"},
 	{api.ErrUpstream, http.StatusBadGateway, "UNKNOWN"},
+	{api.ErrUnchecked, http.StatusBadGateway, "UNKNOWN"},
 	{api.ErrTimeout, http.StatusNotFound, "MANIFEST_UNKNOWN"},
 	{api.ErrNoAlias, http.StatusNotFound, "NAME_UNKNOWN"},
 	{api.ErrNoNetwork, http.StatusNotFound, "NAME_UNKNOWN"},

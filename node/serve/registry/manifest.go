@@ -163,6 +163,7 @@ func (r *Registry) pull(x *requestState, ref reference) (manifestInfo, error) {
 		return manifestInfo{}, err
 	}
 	x.warnOfOldAnswer(got.Old())
+	x.warnOfOldAnswer(got.OutdatedLog)
 	return manifestInfo{
 		manifestRecord: manifestRecord{MediaType: got.Root.MediaType, Size: got.Root.Size},
 		digest:         got.Root.Digest,
@@ -172,7 +173,7 @@ func (r *Registry) pull(x *requestState, ref reference) (manifestInfo, error) {
 // warnOfOldAnswer adds a Warning header to the response, unless text is empty.
 func (x *requestState) warnOfOldAnswer(text string) {
 	if text != "" {
-		x.w.Header().Set("Warning", fmt.Sprintf("299 - %q", text))
+		x.w.Header().Add("Warning", fmt.Sprintf("299 - %q", text))
 	}
 }
 

@@ -1,15 +1,19 @@
 package hosts
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"io/fs"
 	"net/http"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/upstream/response"
 )
 
@@ -21,6 +25,11 @@ const HeadPath = "head"
 
 // maxLogBytes limits what one [LogReader] downloads. It is held in memory before any quota applies.
 const maxLogBytes = 64 << 20
+
+// logIdleTimeout is how long a host may send nothing of a log's resource.
+const logIdleTimeout = 15 * time.Second
+
+var errSilent = fmt.Errorf("it did not answer within %v", logIdleTimeout)
 
 // A LogReader fetches the resources of an author's log from a host. It implements tiles.Fetcher, and is not safe for
 // concurrent use.
@@ -35,16 +44,29 @@ func (s *Service) Log(domain string, author ledger.AuthorID) *LogReader {
 	return &LogReader{service: s, url: "https://" + domain + "/ledger/" + string(author) + "/", left: maxLogBytes}
 }
 
-// Fetch returns the resource at path. It fails if that has more than limit bytes.
+// Fetch returns the resource at path. It fails if that has more than limit bytes, or if the host falls silent.
 func (r *LogReader) Fetch(ctx context.Context, path string, limit int64) ([]byte, error) {
+	stall, ctx := transfers.NewStall(ctx, logIdleTimeout, errSilent)
+	defer stall.Cancel(nil)
+	var b bytes.Buffer
 	body, err := r.service.get(ctx, r.url+path, 0)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		defer body.Close()
+		_, err = io.Copy(io.MultiWriter(&b, progressWriter{stall}), http.MaxBytesReader(nil, body, min(limit, r.left)))
+		r.left -= int64(b.Len())
 	}
-	defer body.Close()
-	b, err := io.ReadAll(http.MaxBytesReader(nil, body, min(limit, r.left)))
-	r.left -= int64(len(b))
-	return b, err
+	if err != nil {
+		return nil, fmt.Errorf("reading %s: %w", r.url+path, cmp.Or(context.Cause(ctx), err))
+	}
+	return b.Bytes(), nil
+}
+
+// A progressWriter reports each write as progress.
+type progressWriter struct{ stall *transfers.Stall }
+
+func (w progressWriter) Write(p []byte) (int, error) {
+	w.stall.Progressed()
+	return len(p), nil
 }
 
 // OpenBlob returns the unverified bytes of blob d in the repository repo at domain, from offset on.
@@ -71,8 +93,12 @@ func (s *Service) get(ctx context.Context, url string, offset int64) (io.ReadClo
 		return res.Body, nil
 	}
 	defer res.Body.Close()
-	if res.StatusCode == http.StatusNotFound {
-		return nil, fmt.Errorf("%s: %w", url, fs.ErrNotExist)
+	err = fmt.Errorf("%s answers %d %s", req.URL.Host, res.StatusCode, response.Read(res).Reason)
+	switch res.StatusCode {
+	case http.StatusNotFound:
+		return nil, fmt.Errorf("%w: %w", fs.ErrNotExist, err)
+	case http.StatusUnauthorized, http.StatusForbidden:
+		return nil, fmt.Errorf("%w: %w", fs.ErrPermission, err)
 	}
-	return nil, fmt.Errorf("%s answers %d %s", req.URL.Host, res.StatusCode, response.Read(res).Reason)
+	return nil, err
 }

@@ -109,6 +109,8 @@ type Pulled struct {
 	Deleted bool
 	// InOutage means that the registry gave no answer now, so a deleted tag may have returned.
 	InOutage bool
+	// OutdatedLog is a warning if the log of the image's author may lack a revocation, with the date of what it has.
+	OutdatedLog string
 }
 
 // Old returns a warning for users if the tag was resolved from stale data, and "" otherwise.

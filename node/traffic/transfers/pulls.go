@@ -222,6 +222,7 @@ func (p *PullList) SetResolved(o *TrackedPull, got Pulled, err error) {
 			o.Digest = got.Root.Digest.String()
 		}
 		o.AddReason(got.Old())
+		o.AddReason(got.OutdatedLog)
 		p.recordPull(o, EngineOf(o.Client) != NoEngine)
 	})
 }

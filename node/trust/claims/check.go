@@ -103,8 +103,11 @@ func baseDomain(name string) string {
 }
 
 // check fetches the ownership proof of the claimed name text, such as a domain, and records the result. It does
-// nothing if a check of that name has just finished.
-func (r *Resolver) check(ctx context.Context, text string) {
+// nothing if another check has ended while it waited, or has just got an answer.
+func (r *Resolver) check(ctx context.Context, text string) { r.checkWith(ctx, r.hosts, text) }
+
+func (r *Resolver) checkWith(ctx context.Context, client *hostClient, text string) {
+	earlier := r.snapshot(text).Checked
 	unlock, err := r.checkLocks.Lock(ctx, text)
 	if err != nil {
 		return
@@ -113,13 +116,17 @@ func (r *Resolver) check(ctx context.Context, text string) {
 	r.mu.Lock()
 	was := r.names[text]
 	isFresh := was != nil && r.deps.Clock.Now().Sub(was.Checked).Abs() < resultTTL && was.due.After(r.deps.Clock.Now())
+	isReusable := isFresh && (was.Outcome != failed || !was.Checked.Equal(earlier))
 	r.mu.Unlock()
-	if isFresh {
+	if isReusable {
 		return
 	}
-	a := r.hosts.query(ctx, text)
+	a := client.query(ctx, text)
 	if ctx.Err() != nil {
 		return
+	}
+	if a.outcome() == failed {
+		r.negative.Delete(text) // only an answer spares the next pull its lookup
 	}
 	defer r.save()
 	r.mu.Lock()
@@ -127,7 +134,7 @@ func (r *Resolver) check(ctx context.Context, text string) {
 	name, now := r.getOrAdd(text), r.deps.Clock.Now().UTC()
 	before := name.HostAuthor
 	if name.applyResult(a, now); name.HostAuthor == r.deps.Me.ID && name.isConfirmed() {
-		name.Owner = name.HostAuthor // the user has proved ownership
+		name.setOwner(name.HostAuthor) // the user has proved ownership
 	}
 	name.schedule(now, name.claimants[r.deps.Me.ID])
 	r.updateNextDue(name)

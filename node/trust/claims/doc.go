@@ -10,7 +10,7 @@
 // (dockchain_names_checked_total). Each takes one request, plus one for /v2/ of a domain that names somebody. A failed
 // check is retried after an hour, with backoff. Backups keep the results.
 //
-// A proof file must arrive within 5 seconds, over TLS, and have at most 16 KiB. DNS records do not count, because they
+// A proof file must arrive within 5 seconds, or 15 at a first contact, over TLS, and have at most 16 KiB. DNS records do not count, because they
 // can be forged on the way. If both files of a GitHub account exist, they must agree, because GitHub keeps serving the
 // repository of a former holder of the name.
 //

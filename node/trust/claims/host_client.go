@@ -26,7 +26,21 @@ const requestTimeout = 5 * time.Second
 // A connection to a keeper is reused for keeperIdleTimeout. A download has up to maxIdlePerKeeper.
 const keeperIdleTimeout, maxIdlePerKeeper = 30 * time.Second, 8
 
+// keeperStall is how long a keeper may be silent. Later readers of a log join a running request, so that must end.
+const keeperStall = 20 * time.Second
+
 var errPrivateAddress = errors.New("it is on this machine or in a private network, where nodes ask only with --local-links")
+
+// An outcome says what a check of a name has got from its host.
+type outcome string
+
+const (
+	answered outcome = "answered" // a proof, or the word that there is none
+	// refused means 401 or 403, or an address or certificate that checks do not accept. That lasts, but a name keeps
+	// its owner through it.
+	refused outcome = "refused"
+	failed  outcome = "failed" // anything else, which the next request may not meet
+)
 
 // checkResult is the outcome of fetching the ownership proof of a claimed name, such as a domain.
 type checkResult struct {
@@ -36,7 +50,18 @@ type checkResult struct {
 	isNode      bool          // a node serves the author's images at the domain
 	prefixes    []string      // see record.Prefixes
 	unreachable bool          // the check was inconclusive
+	isRefusal   bool          // it was so for a reason that lasts; see [refused]
 	problem     string        // for the user: the URL, what failed and how to fix it
+}
+
+func (a checkResult) outcome() outcome {
+	switch {
+	case !a.unreachable:
+		return answered
+	case a.isRefusal:
+		return refused
+	}
+	return failed
 }
 
 // hostClient anonymously fetches the ownership proofs of claimed names, such as domains. Untrusted authors choose the
@@ -45,11 +70,12 @@ type hostClient struct {
 	Environment
 	direct, proxied *http.Transport
 	registries      *upstream.Client
+	timeout         time.Duration // of one request for a proof
 }
 
 // newHostClient returns a client that keeps unused connections for idleTimeout, or none if that is 0.
 func newHostClient(cfg Config, s Environment, idleTimeout time.Duration) *hostClient {
-	h := &hostClient{Environment: s}
+	h := &hostClient{Environment: s, timeout: requestTimeout}
 	h.proxied = &http.Transport{
 		DialContext:            h.dialWith(net.Dialer{}),
 		Proxy:                  http.ProxyFromEnvironment,
@@ -65,8 +91,15 @@ func newHostClient(cfg Config, s Environment, idleTimeout time.Duration) *hostCl
 	} else {
 		h.direct.DialContext = h.dialWith(net.Dialer{Control: h.dialControl})
 	}
-	h.registries = upstream.New(upstream.Config{Transport: h, Sockets: s.Sockets, CertDirs: []string{}})
+	h.registries = upstream.New(upstream.Config{Transport: h, Sockets: s.Sockets, CertDirs: []string{}, Stall: keeperStall})
 	return h
+}
+
+// withTimeout returns a client that shares h's connections, and waits for up to d for each proof.
+func (h *hostClient) withTimeout(d time.Duration) *hostClient {
+	patient := *h
+	patient.timeout = d
+	return &patient
 }
 
 func (h *hostClient) dialWith(d net.Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -126,7 +159,7 @@ func (h *hostClient) query(ctx context.Context, name string) checkResult {
 // queryRegistry fetches the digest of the image that proves who owns the registry namespace name. It uses HEAD, which
 // registries do not count as a pull, and falls back to GET if the response has no digest.
 func (h *hostClient) queryRegistry(ctx context.Context, name string) checkResult {
-	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), requestTimeout)
+	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), h.timeout)
 	defer cancel()
 	place := nameproof.Location(name)
 	ref, err := upstream.ParseRef(place)
@@ -151,5 +184,5 @@ func (h *hostClient) queryRegistry(ctx context.Context, name string) checkResult
 	case errors.Is(err, api.ErrRegistryDenied):
 		return checkResult{problem: place + " is private or does not exist (denied); make that repository public"}
 	}
-	return unreachableResult(place, err)
+	return h.unreachableResult(place, err)
 }

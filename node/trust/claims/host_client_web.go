@@ -31,7 +31,7 @@ type webResponse struct {
 // get fetches a URL. It follows only HTTPS redirects on the same host, with or without "www.", and returns any other
 // redirect as the response.
 func (h *hostClient) get(ctx context.Context, address string) (webResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, h.timeout)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil {
@@ -61,7 +61,7 @@ func siteName(u *url.URL) string {
 func (h *hostClient) queryFile(ctx context.Context, address string, missing func(webResponse) string) (a checkResult, found bool) {
 	p, err := h.get(ctx, address)
 	if err != nil {
-		return unreachableResult(address, err), true
+		return h.unreachableResult(address, err), true
 	}
 	said := fmt.Sprintf("%s answers %s", address, strings.TrimSpace(fmt.Sprint(p.StatusCode, " ", http.StatusText(p.StatusCode))))
 	switch code := p.StatusCode; {
@@ -73,8 +73,11 @@ func (h *hostClient) queryFile(ctx context.Context, address string, missing func
 		return checkResult{problem: said + "; " + missing(p)}, false
 	case code/100 == 3:
 		a.problem = said + ", and redirects to another host or in a loop; serve the file at this address, or with www. before the domain"
+	case code >= http.StatusInternalServerError, code == http.StatusTooManyRequests:
+		a.problem, a.unreachable = said, true
 	default:
 		a.problem, a.unreachable = said+"; let everybody read the file, also programs", true
+		a.isRefusal = code == http.StatusUnauthorized || code == http.StatusForbidden
 	}
 	return a, true
 }
@@ -123,7 +126,7 @@ func (h *hostClient) queryDomain(ctx context.Context, domain string) checkResult
 		a.registry, err = p.isRegistry(a.author)
 	}
 	if err != nil {
-		return unreachableResult("https://"+domain+"/v2/", err)
+		return h.unreachableResult("https://"+domain+"/v2/", err)
 	}
 	a.isNode = p.Header.Get(response.AuthorHeader) == string(a.author)
 	if a.isNode {
@@ -164,7 +167,7 @@ func (p webResponse) isRegistry(author ledger.AuthorID) (bool, error) {
 }
 
 // unreachableResult converts a failed request into a result with an explanation for the user.
-func unreachableResult(address string, err error) checkResult {
+func (h *hostClient) unreachableResult(address string, err error) checkResult {
 	var invalid x509.CertificateInvalidError
 	var unverified *tls.CertificateVerificationError
 	var dns *net.DNSError
@@ -184,7 +187,11 @@ func unreachableResult(address string, err error) checkResult {
 	case errors.As(err, &dns) && dns.IsNotFound:
 		why = "DNS does not know the host; check its spelling"
 	case errors.Is(err, context.DeadlineExceeded):
-		why = fmt.Sprintf("it did not answer within %v; check that its server is running", requestTimeout)
+		why = fmt.Sprintf("it did not answer within %v; check that its server is running", h.timeout)
 	}
-	return checkResult{unreachable: true, problem: fmt.Sprintf("cannot read %s: %s", address, why)}
+	return checkResult{
+		unreachable: true,
+		isRefusal:   errors.Is(err, errPrivateAddress) || errors.As(err, &unverified),
+		problem:     fmt.Sprintf("cannot read %s: %s", address, why),
+	}
 }

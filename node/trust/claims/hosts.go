@@ -64,6 +64,21 @@ func (r *Resolver) noteHeader(domain string) {
 	}
 }
 
+// openContact records that domain has named an author, unless it has given a definite answer. The record is saved, so
+// that what the cache has got from there meanwhile is also refused after a restart.
+func (r *Resolver) openContact(domain string) {
+	r.mu.Lock()
+	name := r.getOrAdd(domain)
+	isNew := name.Contact != contactOpen && name.Contact != contactPlain
+	if isNew {
+		name.Contact, r.dirty[nameKey+domain] = contactOpen, true
+	}
+	r.mu.Unlock()
+	if isNew {
+		r.save()
+	}
+}
+
 // Release ends the confinement of author for good.
 func (r *Resolver) Release(author ledger.AuthorID) {
 	r.mu.Lock()

@@ -2,6 +2,7 @@ package claims
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -38,21 +39,23 @@ func (r *Resolver) KeeperOf(author ledger.AuthorID) (namespace string, isVerifie
 	return "", false
 }
 
-// CheckKeeper verifies the claim to author's keeper, unless it holds, or has just failed. It implements
+// CheckKeeper verifies the claim to author's keeper, unless it holds, or was just denied. It implements
 // [registrykeeper.Names].
-func (r *Resolver) CheckKeeper(ctx context.Context, author ledger.AuthorID) {
+func (r *Resolver) CheckKeeper(ctx context.Context, author ledger.AuthorID) error {
 	namespace, isVerified := r.KeeperOf(author)
 	if namespace == "" || isVerified {
-		return
+		return nil
 	}
 	unlock, err := r.checkLocks.Lock(ctx, "for "+namespace) // waits for a check that has just been allowed
 	if err != nil {
-		return
+		return err
 	}
 	defer unlock()
 	if r.allowLookup(namespace) {
 		r.check(ctx, namespace)
 	}
+	name := r.snapshot(namespace)
+	return name.checkFailure()
 }
 
 // WithKeepers returns the authors whose logs name a keeper. It implements [registrykeeper.Names].
@@ -67,22 +70,35 @@ func (r *Resolver) WithKeepers() (authors []ledger.AuthorID) {
 	return authors
 }
 
-// fetchFromNamespace fetches the log that the namespace name keeps, if it is of the author in the namespace's proof.
-func (n *Names) fetchFromNamespace(ctx context.Context, name nameState) {
+// KeptLog returns what [Resolver.SetKeptLog] has saved for namespace. It implements [registrykeeper.Names].
+func (r *Resolver) KeptLog(namespace string) registrykeeper.Contact { return r.snapshot(namespace).Log }
+
+// SetKeptLog saves what the node has seen of the log of namespace's owner. It implements [registrykeeper.Names].
+func (r *Resolver) SetKeptLog(namespace string, c registrykeeper.Contact) {
+	r.update(namespace, func(name *nameState) { name.Log = c })
+}
+
+// fetchFromNamespace fetches the log that the namespace name keeps, if it is of the author in the namespace's proof. It
+// is no error if there is none.
+func (n *Names) fetchFromNamespace(ctx context.Context, name nameState) error {
 	if name.Digest == "" || n.deps.Keepers == nil || name.HostAuthor == n.deps.Me.ID {
-		return
+		return nil
 	}
+	began := n.deps.Clock.Now()
 	opening, cancel := context.WithTimeout(ctx, logSyncTimeout)
 	defer cancel()
 	log, _, err := n.deps.Keepers.OpenLog(opening, name.text)
 	if err == nil && nameproof.NewImage(log.Author).Digest() == name.Digest {
 		ctx, cancel := context.WithTimeout(ctx, keptLogTimeout)
 		defer cancel()
-		_, err = n.deps.Syncer.ImportKept(ctx, log)
+		if _, err = n.deps.Syncer.ImportKept(ctx, log); err == nil {
+			n.deps.Keepers.SetContact(log.Author, name.text, log.Contact(began))
+		}
 	}
-	if err != nil {
-		n.log.Debug("cannot fetch a log from a namespace", "name", name.text, "err", err)
+	if err == nil || errors.Is(err, api.ErrRegistryNotFound) {
+		return nil
 	}
+	return uncheckedError(name.text, err)
 }
 
 // ChooseKeeper appends an entry that names a claimed namespace as this author's keeper, or ends that, unless the log

@@ -30,7 +30,8 @@ const disabledText = "this node does not check names; " +
 	"to turn on --check-names: dockchain config set check_names true && dockchain restart"
 
 // Lookup fetches the ownership proof of the name text, such as a domain, and returns the author whose claim it
-// confirms. If the owner has changed, it returns the new owner together with ErrChangedHands.
+// confirms. If the owner has changed, it returns the new owner together with ErrChangedHands. If a failed request leaves
+// the name unconfirmed, the error is ErrUnchecked.
 func (n *Names) Lookup(ctx context.Context, text string) (ledger.AuthorID, error) {
 	r := n.deps.Resolver
 	text, err := nameproof.Parse(text)
@@ -44,12 +45,13 @@ func (n *Names) Lookup(ctx context.Context, text string) (ledger.AuthorID, error
 		return "", errDisabled
 	}
 	r.check(ctx, text)
+	var hostErr error
 	if name := r.snapshot(text); !name.isConfirmed() {
-		limited, cancel := context.WithTimeout(ctx, logSyncTimeout)
-		n.fetchFromHost(limited, name)
+		limited, cancel := context.WithTimeout(ctx, keptLogTimeout)
+		hostErr = n.fetchFromHost(limited, name)
 		cancel()
 	}
-	n.fetchFromNamespace(ctx, r.snapshot(text))
+	keeperErr := n.fetchFromNamespace(ctx, r.snapshot(text))
 	if name := r.snapshot(text); name.HostAuthor != "" && !name.isConfirmed() {
 		n.syncLog(ctx, name.HostAuthor)
 	}
@@ -63,7 +65,8 @@ func (n *Names) Lookup(ctx context.Context, text string) (ledger.AuthorID, error
 		r.update(text, func(name *nameState) { name.Used = name.Used || name.IsNode }) // so that it is her first peer
 		return name.Owner, nil
 	default:
-		return "", fmt.Errorf("%w: %s", api.ErrUnproven, name.invalidReason(""))
+		unproven := fmt.Errorf("%w: %s", api.ErrUnproven, name.invalidReason(""))
+		return "", cmp.Or(name.checkFailure(), hostErr, keeperErr, unproven)
 	}
 }
 
@@ -105,30 +108,40 @@ func (n *Names) WithDomainLookup(ctx context.Context, target string, use func() 
 	if author != "" {
 		return n.useOwned(ctx, target, domain, author, use)
 	}
-	var why error // why the claim does not hold
+	var why error // why the domain has no owner
 	if claimed {
-		asked, err := n.lookupUnlessRegistry(ctx, domain)
-		if asked && err == nil {
+		var asked bool
+		if asked, why = n.lookupUnlessRegistry(ctx, domain); asked && why == nil {
 			return use()
-		}
-		if asked {
-			why = err
 		}
 	}
 	err := use()
-	if isHers := n.MeetHost(ctx, target); isHers {
-		return use()
+	if errors.Is(err, api.ErrUnchecked) { // use has already met the host
+		return err
 	}
+	isHers, unknown := n.MeetHost(ctx, target)
 	switch {
-	case !isNoRegistry(err) || ctx.Err() != nil:
+	case isHers:
+		return use()
+	case (err != nil && !isNoRegistry(err)) || ctx.Err() != nil:
 		return err
-	case claimed:
-		return cmp.Or(why, err)
+	case unknown != nil || err == nil:
+		return unknown
 	}
-	if asked, why := n.lookupUnlessRegistry(ctx, domain); !asked || why != nil {
-		return err
+	if !claimed {
+		var asked bool
+		if asked, why = n.lookupUnlessRegistry(ctx, domain); asked && why == nil {
+			return use()
+		}
 	}
-	return use()
+	isUnknown := errors.Is(why, api.ErrUnchecked)
+	switch {
+	case claimed && why != nil && !isUnknown:
+		return why
+	case isUnknown && !errors.Is(err, api.ErrUpstream): // which names a failed request itself
+		return fmt.Errorf("%w; %v", err, why)
+	}
+	return err
 }
 
 // domainOf returns the domain with which the image name target begins. ok is false without one, or without checks.
@@ -160,7 +173,8 @@ func isNoRegistry(err error) bool {
 }
 
 // lookupUnlessRegistry verifies which author owns domain, unless the domain runs a registry. Concurrent pulls share
-// one lookup. asked reports whether this call or a very recent one made the lookup; if so, the error is its outcome.
+// one lookup. asked reports whether this call or a very recent one made the lookup; if so, the error is its outcome. A
+// failed request is not remembered.
 func (n *Names) lookupUnlessRegistry(ctx context.Context, domain string) (asked bool, _ error) {
 	r := n.deps.Resolver
 	if _, err := n.deps.Store.Alias(domain); err == nil || !nameproof.IsCanonical(domain) || r.isKnownRegistry(domain) {
@@ -173,15 +187,26 @@ func (n *Names) lookupUnlessRegistry(ctx context.Context, domain string) (asked 
 	defer unlock()
 	if !r.allowLookup(domain) {
 		name := r.snapshot(domain)
-		return n.deps.Clock.Now().Sub(name.Checked).Abs() < negativeTTL+requestTimeout, name.checkOwner("", n.deps.Clock.SafeNow())
-	}
-	if has, err := r.hosts.hasRegistry(ctx, domain); has || err != nil {
-		if has {
-			r.suppressLookups(domain, registryTTL)
+		if n.deps.Clock.Now().Sub(name.Checked).Abs() >= negativeTTL+requestTimeout {
+			return false, nil
 		}
+		return true, name.checkOwner("", n.deps.Clock.SafeNow())
+	}
+	has, err := r.hosts.hasRegistry(ctx, domain)
+	if has {
+		r.suppressLookups(domain, registryTTL)
 		return false, nil
 	}
-	_, err = n.Lookup(ctx, domain)
+	if err == nil {
+		_, err = n.Lookup(ctx, domain)
+	} else if a := r.hosts.unreachableResult("https://"+domain+"/v2/", err); a.isRefusal {
+		return false, nil
+	} else {
+		err = uncheckedError(domain, a.problem)
+	}
+	if errors.Is(err, api.ErrUnchecked) {
+		r.negative.Delete(domain)
+	}
 	return true, err
 }
 

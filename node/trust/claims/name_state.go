@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/nameproof"
+	"github.com/dockchains/dockchain/node/author/registrykeeper"
 )
 
 // record is the persistent state of a claimed name.
@@ -27,6 +28,7 @@ type record struct {
 	Since      time.Time       `json:"since,omitzero"`     // when the ownership proof first listed HostAuthor
 	Answered   time.Time       `json:"answered,omitzero"`
 	Checked    time.Time       `json:"asked,omitzero"`
+	Outcome    outcome         `json:"outcome,omitempty"`  // of the last check
 	Problem    string          `json:"problem,omitempty"`  // why the last check found no author
 	Failures   int             `json:"failures,omitempty"` // checks in a row that confirmed no claim
 	// Used is set once this node has resolved an image name through the domain. From then on, only the user can make
@@ -40,6 +42,10 @@ type record struct {
 	Prefixes []string `json:"prefixes,omitempty"`
 	// Confines is the owner, if this node has learnt the name from the host's header, until the user fetches from her.
 	Confines ledger.AuthorID `json:"confines,omitempty"`
+	// Contact is the state of the first contact with a host that has named an author, while the name has no owner.
+	Contact contactState `json:"contact,omitempty"`
+	// Log is what the node has seen of its owner's log at a namespace that is her keeper.
+	Log registrykeeper.Contact `json:"log,omitzero"`
 }
 
 // nameState is the in-memory state of a name that is or was claimed.
@@ -88,10 +94,17 @@ func (n *nameState) addClaimant(author ledger.AuthorID, now time.Time) {
 	}
 }
 
+// setOwner pins the name to author, and drops what was known of it under another owner or none.
+func (n *nameState) setOwner(author ledger.AuthorID) {
+	if n.Owner != author {
+		n.Owner, n.Contact, n.Log = author, "", registrykeeper.Contact{}
+	}
+}
+
 // assignOwner gives a name that has no owner yet to the author in its ownership proof, if that author claims it.
 func (n *nameState) assignOwner() {
 	if n.Owner == "" && n.isConfirmed() {
-		n.Owner = n.HostAuthor
+		n.setOwner(n.HostAuthor)
 		if n.isFromHeader {
 			n.Confines, n.isFromHeader = cmp.Or(n.Confines, n.Owner), false
 		}
@@ -100,7 +113,10 @@ func (n *nameState) assignOwner() {
 
 // applyResult records a, the outcome of fetching the name's ownership proof.
 func (n *nameState) applyResult(a checkResult, now time.Time) {
-	n.Checked, n.Problem = now, a.problem
+	n.Checked, n.Problem, n.Outcome = now, a.problem, a.outcome()
+	if n.Contact == contactDoubted && n.Outcome != failed {
+		n.Contact = ""
+	}
 	if !a.unreachable {
 		if a.digest != "" {
 			a.author = n.claimantByDigest(a.digest)
@@ -181,6 +197,19 @@ func (n *nameState) checkOwner(author ledger.AuthorID, now time.Time) error {
 		return fmt.Errorf("%w: %s now names the author %s, and no longer %s", api.ErrChangedHands, n.text, n.HostAuthor, n.Owner)
 	}
 	return fmt.Errorf("%w: %s", api.ErrUnproven, n.invalidReason(author))
+}
+
+// checkFailure returns an error if the last check has failed, and so could not tell whose name this is.
+func (n *nameState) checkFailure() error {
+	if n.Outcome != failed {
+		return nil
+	}
+	return uncheckedError(n.text, n.Problem)
+}
+
+// uncheckedError says that a request has failed, for the reason why, so that it is unknown who owns name.
+func uncheckedError(name string, why any) error {
+	return fmt.Errorf("%w which author owns %s: %v", api.ErrUnchecked, name, why)
 }
 
 // invalidReason explains to the user why the name does not resolve to author.

@@ -39,17 +39,17 @@ type Names struct {
 	deps Deps
 	log  *slog.Logger
 
-	contacts  *transfers.Tasks[time.Time]     // the running first contacts, with their starts
-	contacted *lru.LRU[contactKey, time.Time] // when the last one with each host ended
+	contacts     *transfers.Tasks[time.Time]     // the running first contacts, with their starts
+	nextContacts *lru.LRU[contactKey, time.Time] // when each host that is a registry may be asked again
 }
 
 // New returns a Names whose state is in deps.Resolver.
 func New(deps Deps, log *slog.Logger) *Names {
 	return &Names{
-		deps:      deps,
-		log:       log.With("component", "claims"),
-		contacts:  transfers.NewTasks[time.Time](maxContacts, contactLinger),
-		contacted: lru.New[contactKey, time.Time](maxNegativeEntries),
+		deps:         deps,
+		log:          log.With("component", "claims"),
+		contacts:     transfers.NewTasks[time.Time](maxContacts, contactTimeout),
+		nextContacts: lru.New[contactKey, time.Time](maxNegativeEntries),
 	}
 }
 

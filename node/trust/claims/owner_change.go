@@ -61,7 +61,7 @@ func (r *Resolver) HasNoRegistry(domain string) bool {
 func (r *Resolver) SetOwner(text string, author ledger.AuthorID) {
 	r.update(text, func(name *nameState) {
 		if name.HostAuthor == author && name.isConfirmed() {
-			name.Owner = author
+			name.setOwner(author)
 		} else {
 			name.Declined = name.HostAuthor
 		}

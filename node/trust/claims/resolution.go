@@ -3,6 +3,8 @@ package claims
 import (
 	"context"
 	"fmt"
+	"iter"
+	"maps"
 	"slices"
 	"strings"
 
@@ -104,11 +106,7 @@ func (r *Resolver) validNames(author ledger.AuthorID) (all []api.Name) {
 // below that namespace. If namespaces are nested, the longest verified one is used; if there is none, both results are
 // empty. If ask is true, it may contact the registry to verify a pending claim. It implements [authorlog.Claims].
 func (r *Resolver) NamespaceOf(ctx context.Context, repository string, ask bool) (author ledger.AuthorID, rest string) {
-	for text := repository; strings.Count(text, "/") > 1; {
-		text = text[:strings.LastIndexByte(text, '/')]
-		if nameproof.KindOf(text) != nameproof.Namespace {
-			break
-		}
+	for text := range namespacesOf(repository) {
 		author, open := r.resolve(text)
 		if author == "" && open && ask && r.cfg.Check && r.allowLookup(text) {
 			r.check(ctx, text)
@@ -119,6 +117,48 @@ func (r *Resolver) NamespaceOf(ctx context.Context, repository string, ask bool)
 		}
 	}
 	return "", ""
+}
+
+// NamespaceFailure returns an error if a namespace that contains repository is claimed, and a failed request has left
+// the claim unverified. It implements [authorlog.Claims].
+func (r *Resolver) NamespaceFailure(repository string) error {
+	for text := range namespacesOf(repository) {
+		if author, isClaimed := r.resolve(text); author == "" && isClaimed {
+			name := r.snapshot(text)
+			if err := name.checkFailure(); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// RevokersOf returns the authors whose revocations apply to the images of repository, HOST/REPO, and its path in their
+// logs. That is the verified owner of its namespace, or else those who claim a doubted host. It sends no request, and
+// implements [authorlog.Claims].
+func (r *Resolver) RevokersOf(ctx context.Context, repository string) (authors []ledger.AuthorID, rest string) {
+	if owner, rest := r.NamespaceOf(ctx, repository, false); owner != "" {
+		return []ledger.AuthorID{owner}, rest
+	}
+	domain, rest, _ := strings.Cut(repository, "/")
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if name := r.names[domain]; name != nil && name.Contact == contactDoubted {
+		authors = slices.Sorted(maps.Keys(name.claimants))
+	}
+	return authors, rest
+}
+
+// namespacesOf yields the registry namespaces that contain repository, the longest first.
+func namespacesOf(repository string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for text := repository; strings.Count(text, "/") > 1; {
+			text = text[:strings.LastIndexByte(text, '/')]
+			if nameproof.KindOf(text) != nameproof.Namespace || !yield(text) {
+				return
+			}
+		}
+	}
 }
 
 // resolve returns the verified owner of a name, or "", and whether any author claims it.

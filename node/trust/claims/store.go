@@ -30,7 +30,7 @@ func (r *Resolver) load() error {
 			var rec record
 			if json.Unmarshal(b, &rec) == nil {
 				name := r.getOrAdd(text)
-				name.record = rec
+				name.record = migrate(rec)
 				if rec.Confines != "" {
 					r.confining[name] = true
 				}
@@ -55,6 +55,16 @@ func (r *Resolver) load() error {
 		name.schedule(now, name.claimants[r.deps.Me.ID])
 	}
 	return nil
+}
+
+// migrate brings a record without an Outcome up to date. Whoever wrote it took a failed first contact for a plain
+// registry, so the cache may have an author's images under that host's name.
+func migrate(rec record) record {
+	hasOnlyFailed := !rec.Checked.IsZero() && rec.Answered.IsZero()
+	if rec.Outcome == "" && hasOnlyFailed {
+		rec.Contact = contactDoubted
+	}
+	return rec
 }
 
 // save writes the changed records of claimed names to the database. The next call retries any failed writes.
@@ -109,10 +119,12 @@ func (r *Resolver) prune() {
 	now := r.deps.Clock.SafeNow()
 	for text, name := range r.names {
 		keep := day // the claim may be on its way
-		if name.Owner != "" {
+		if name.Owner != "" || name.Contact != "" || name.IsNode {
 			keep = unusedNameTTL
 		}
-		if len(name.claimants) == 0 && !name.Used && name.Confines == "" && now.Sub(name.Checked) > keep {
+		isInContact := name.Contact == contactOpen && name.Checked.IsZero()
+		isNeeded := len(name.claimants) > 0 || name.Used || name.Confines != "" || isInContact
+		if !isNeeded && now.Sub(name.Checked) > keep {
 			delete(r.names, text)
 			delete(r.confining, name)
 			r.dirty[nameKey+text] = true

@@ -65,6 +65,9 @@ func (a *decisionCache) set(key string, is people.Answer, now time.Time, generat
 // fetches cosign signatures from the registry and the signers' logs from peers. changes is the policy's version
 // number, which is part of the key under which the result is cached.
 func (ap *Approver) evaluateRule(ctx context.Context, trust *people.Trust, changes int, r people.Rule, u Use) people.Answer {
+	if owner := ap.signingOwner(ctx, trust.PeopleOf(r), u); owner != "" {
+		ap.deps.Syncer.AskKeeperIfStale(ctx, owner) // as for a pull of her release; new entries clear the cache
+	}
 	key := fmt.Sprint(changes, r.Images, " ", r.As, " ", u.Publisher, u.Outside, strings.Join(u.Repositories, ","), u.digests())
 	a, known, generation := ap.decisions.get(key, ap.deps.Clock.Now())
 	if known {
@@ -91,6 +94,10 @@ func (ap *Approver) fetchSignatures(ctx context.Context, trust *people.Trust, r 
 	})
 	ap.syncLogs(ctx, trust.PeopleOf(r))
 	ap.checkNamespace(ctx, trust.PeopleOf(r), u)
+	owner := ap.signingOwner(ctx, trust.PeopleOf(r), u)
+	if owner != "" {
+		ap.deps.Syncer.AskKeeperForNews(ctx, owner) // she may have released it a moment ago
+	}
 	wg.Wait()
 	answer := func() people.Answer {
 		return trust.Answer(r, append(ap.localSignatures(ctx, trust, r, u), fromRegistry...), ap.deps.Clock.Now())
@@ -109,6 +116,11 @@ func (ap *Approver) fetchSignatures(ctx context.Context, trust *people.Trust, r 
 		if s.Word == people.Missing && s.Why == "" && unread[s.Name] {
 			s.Why = "nobody could be asked what " + s.Name + " signed"
 		}
+	}
+	if owner != "" {
+		a.Unsure = ap.deps.Catalog.Outdated(owner)
+	} else if err := ap.deps.Catalog.Claims().NamespaceFailure(u.Repositories[0]); err != nil {
+		a.Unsure = err.Error()
 	}
 	if why != nil {
 		where := "in its registry"

@@ -1,7 +1,9 @@
 package trustpolicy
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -88,6 +90,18 @@ func (ap *Approver) releasesBy(ctx context.Context, author ledger.AuthorID, repo
 	return all, nil
 }
 
+// taggedRelease returns the release that author/repo:tag points to. ok is false if there is none, or tag is empty.
+func (ap *Approver) taggedRelease(ctx context.Context, author ledger.AuthorID, repo, tag string) (rec index.Record, ok bool, err error) {
+	if tag == "" {
+		return rec, false, nil
+	}
+	rec, err = ap.deps.Catalog.Resolve(ctx, author, repo, tag)
+	if api.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
+		return rec, false, nil
+	}
+	return rec, err == nil, err
+}
+
 // withNamespace adds a check to (v, err), the result of verifying target, an image of another registry. It compares
 // the registry's image with the release signed by the author who owns that registry namespace. img is the hashed local
 // copy, or nil.
@@ -98,14 +112,21 @@ func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image
 	}
 	author, repo := vf.namespaceOwner(ctx, ref)
 	if author == "" {
+		if unknown := vf.deps.Catalog.Claims().NamespaceFailure(ref.Repository()); unknown != nil && err != nil {
+			return v, fmt.Errorf("%w; %v", err, unknown)
+		}
 		return v, err
 	}
+	vf.deps.Syncer.AskKeeperForNews(ctx, author)
 	c, failed := vf.compare(ctx, ref, author, repo)
 	switch {
 	case failed != nil && err != nil:
-		return v, failed
+		return v, cmp.Or(vf.deps.Syncer.RequireKept(ctx, author), failed)
+	case api.IsNotFound(failed):
+		return v, nil
 	case failed != nil:
-		vf.log.Debug("cannot compare an image with its release", "ref", ref, "err", failed)
+		text := fmt.Sprintf("The registry's image was not compared with the release: %v.", failed)
+		addReason(&v, ledger.Reason{Rule: RuleRegistry, OK: true, Text: text, Caveat: text})
 		return v, nil
 	case err == nil:
 		addReason(&v, c.reason)
@@ -162,7 +183,7 @@ func (vf *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger
 
 // namespaceRelease returns author's release of ref's tag or, failing that, of the digest root.
 func (vf *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string, root digest.Digest) (index.Record, error) {
-	if rec, ok, err := vf.taggedRelease(ctx, author, repo, ref.Tag); ok || err != nil {
+	if rec, ok, err := vf.deps.Approver.taggedRelease(ctx, author, repo, ref.Tag); ok || err != nil {
 		return rec, err
 	}
 	all, err := vf.deps.Approver.releasesBy(ctx, author, repo, root)
@@ -187,7 +208,8 @@ func (vf *Verifier) namespaceVerdict(ctx context.Context, ref upstream.Ref, c co
 	}
 	v := vf.describe(t, c.release)
 	v.Ref, v.Digest, v.Local = ref.String(), c.root.String(), false
-	p, err := vf.deps.Ledger.Prove(ctx, c.release.Author, c.release.Index)
+	v.ReleasedBy = vf.ownerName(ref, c.release.Author, c.release.Repo)
+	p, err := vf.prove(ctx, c.release)
 	if err != nil {
 		return v, err
 	}

@@ -296,7 +296,7 @@ func (vf *Verifier) releaseFinding(ctx context.Context, rec index.Record, why le
 	vf.deps.Syncer.StartLookUp(rec.Author)(ctx)
 	f.Verified = vf.describe(t, rec)
 	f.Local = true
-	p, err := vf.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
+	p, err := vf.prove(ctx, rec)
 	if err != nil {
 		return f, err
 	}

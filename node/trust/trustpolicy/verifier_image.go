@@ -20,6 +20,15 @@ import (
 // VerifyImage checks whether an image may be used. A name resolves to a known release, or else to an image in the
 // Docker Engine. Sharing an upstream image counts as neither signing nor releasing it.
 func (vf *Verifier) VerifyImage(ctx context.Context, req api.VerifyRequest, report func(api.Progress)) (api.Verified, error) {
+	v, err := vf.verifyWithOwners(ctx, req, report)
+	if err == nil && v.Verdict.Accepted {
+		v.SignedBy = vf.deps.Approver.SignedBy(ctx, v.Ref, digest.Digest(v.Digest))
+	}
+	return v, err
+}
+
+// verifyWithOwners is verify, followed by what the owner of the image's namespace and its sharers say.
+func (vf *Verifier) verifyWithOwners(ctx context.Context, req api.VerifyRequest, report func(api.Progress)) (api.Verified, error) {
 	v, img, err := vf.verify(ctx, req, report)
 	if !req.Quick && ctx.Err() == nil {
 		v, err = vf.withNamespace(ctx, req.Target, img, v, err)

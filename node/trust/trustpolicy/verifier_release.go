@@ -75,7 +75,7 @@ func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec in
 	}
 	vf.deps.Seeder.FindHolders(ctx, ih)
 	v := vf.describe(t, rec)
-	p, err := vf.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
+	p, err := vf.prove(ctx, rec)
 	if err != nil {
 		return v, err
 	}
@@ -104,6 +104,17 @@ func (vf *Verifier) verifyRecord(ctx context.Context, t authorlog.Target, rec in
 	}
 	v.Opinions, err = vf.deps.Catalog.OpinionsOf(rec, vf.deps.Approver.People())
 	return v, err
+}
+
+// prove returns the proof on which the verdict on rec rests. It fails if her keeper has a changed log that cannot be read,
+// unless the release is known to be revoked anyway.
+func (vf *Verifier) prove(ctx context.Context, rec index.Record) (*ledger.Proved, error) {
+	if rec.Revoked == "" {
+		if err := vf.deps.Syncer.RequireKept(ctx, rec.Author); err != nil {
+			return nil, err
+		}
+	}
+	return vf.deps.Ledger.Prove(ctx, rec.Author, rec.Index)
 }
 
 // describe returns a Verified with rec's metadata and no verdict yet.

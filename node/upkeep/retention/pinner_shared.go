@@ -3,6 +3,7 @@ package retention
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -53,7 +54,8 @@ func (pn *Pinner) pinThirdParty(
 	}
 	rec.nameAs(ref)
 	got, err := pn.pinUpstream(ctx, ref, rec, req, report)
-	if err == nil || ctx.Err() != nil || rec.platforms != nil {
+	isRefused := errors.Is(err, api.ErrRejected) || errors.Is(err, api.ErrUnchecked) // which holds for a shared copy too
+	if err == nil || isRefused || ctx.Err() != nil || rec.platforms != nil {
 		return got, err
 	}
 	resolved := got.Digest != "" && !req.NoFetch

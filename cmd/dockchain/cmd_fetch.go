@@ -175,7 +175,7 @@ func runFetch(ctx context.Context, g *global, o fetchOptions, target string) err
 // fetchedTTYLines returns the terminal summary of a fetch: who signed the image, its name and size, and where it was
 // loaded or written.
 func fetchedTTYLines(f api.Fetched) []ttyLine {
-	signed, _ := signersText(signerKind(f.Ref, f.Author), signerName(f.Ref), f.SignedBy)
+	signed := verdictSigners(f.Ref, f.Author, f.ReleasedBy, f.SignedBy)
 	if f.SharedBy != "" {
 		signed += ", shared by " + shortIDs(f.SharedBy)
 	}

@@ -53,6 +53,19 @@ func signedBy(signer, name string) (string, tone) {
 	return "signed by nobody", toneWarn
 }
 
+// verdictSigners returns the label of an image that fetch or verify has accepted. releasedBy names its author if ref is a
+// name in her registry namespace.
+func verdictSigners(ref, author, releasedBy string, trusted []string) string {
+	kind, name := signerKind(ref, author), signerName(ref)
+	if releasedBy == signerMe {
+		kind, name = signerMe, releasedBy
+	} else if releasedBy != "" {
+		kind, name = signerNamed, releasedBy
+	}
+	text, _ := signersText(kind, name, trusted)
+	return text
+}
+
 // signersText returns an image's label and its colour, as in "signed by ann, whom you trust, published by bob".
 //
 // trusted names the trusted people who signed the image (ann). name is the person who published it (bob), and is shown

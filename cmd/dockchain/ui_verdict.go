@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
@@ -27,20 +26,15 @@ func briefVerdictLines(v api.Verified) []string {
 	return append([]string{"refused  " + plural(len(failures), "check") + " failed"}, failures...)
 }
 
-// acceptedBecause says who stands behind an accepted image.
+// acceptedBecause says who has signed an accepted image, as fetch does.
 func acceptedBecause(v api.Verified) string {
+	isNamed := v.Author != "" || len(v.SignedBy) > 0
 	for _, r := range v.Verdict.Reasons {
-		if r.Rule == "trusted" && r.Text != "" {
+		if r.Rule == "trusted" && !isNamed { // the signatures are on another packing of the image, or none is needed
 			return r.Text
 		}
 	}
-	switch {
-	case v.Shared != nil:
-		return "shared, but signed by nobody you trust"
-	case strings.HasPrefix(v.Ref, "me/"):
-		return "signed by you"
-	}
-	return "signed by its author"
+	return verdictSigners(v.Ref, v.Author, v.ReleasedBy, v.SignedBy)
 }
 
 // caveatTTYLines returns a line for each passed check that holds only with a limit.

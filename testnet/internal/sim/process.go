@@ -29,7 +29,7 @@ func runProcess(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	out, err := output(t, "TMPDIR="+temp)
+	out, err := output(t, "TMPDIR="+temp, resultVariable+"="+resultFileOf(t))
 	if err != nil || !strings.Contains(out, "--- PASS: "+t.Name()+" (") {
 		t.Errorf("the scenario did not pass: %v\n%s", err, out)
 		if os.Remove(temp) != nil {

@@ -48,8 +48,9 @@ type Registry struct {
 	addressLifetime time.Duration            // 0: the registry sends blobs itself
 	addresses       map[string]signedAddress // by signature
 	downloads       map[digest.Digest]Downloads
-	downloadLimit   int     // for each blob; 0 is unlimited
-	origin          *origin // nil: the registry stores blobs itself
+	downloadLimit   int          // for each blob; 0 is unlimited
+	origin          *origin      // nil: the registry stores blobs itself
+	guests          http.Handler // answers all requests of a [World.AddGuestHost]
 
 	referrers sync.Map // the digest of the index that lists the referrers of each image
 }
@@ -145,7 +146,7 @@ func (r *Registry) update(name string, f func(repo *repository, tag string)) {
 
 // hostOf returns the registry in an image's name, or "".
 func hostOf(name string) string {
-	if host, _, _ := strings.Cut(name, "/"); strings.HasSuffix(host, domain) || host == hubName {
+	if host, _, _ := strings.Cut(name, "/"); strings.HasSuffix(host, domain) || strings.HasSuffix(host, ".example") || host == hubName {
 		return host
 	}
 	return ""

@@ -61,6 +61,8 @@ func (r *Registry) handlerFor(req *http.Request) http.HandlerFunc {
 	d := cmp.Or(repo.tags[ref], digest.Digest(ref))
 	_, exists := repo.blobs[d]
 	switch {
+	case r.guests != nil:
+		return r.guests.ServeHTTP
 	case req.Host == storagePrefix+r.Name:
 		return r.storageHandler(req)
 	case req.URL.Path == "/token":

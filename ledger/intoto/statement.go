@@ -19,10 +19,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"slices"
 	"strings"
 
 	"github.com/opencontainers/go-digest"
+
+	"github.com/dockchains/dockchain/internal/rawjson"
 )
 
 const (
@@ -53,10 +56,13 @@ func (s Statement) IsAbout(d digest.Digest) bool {
 }
 
 // Parse returns the statements in a file. It returns none, and no error, for a file of another kind, such as a bare
-// predicate. A malformed statement is an error, and so is an envelope or a bundle without a statement.
+// predicate. A malformed statement is an error, and so is an envelope or a bundle without a statement. The predicates
+// may share memory with file.
 func Parse(file []byte) (all []Statement, err error) {
-	values, syntaxErr := splitValues(file)
-	for _, value := range values {
+	for value, syntaxErr := range splitValues(file) {
+		if syntaxErr != nil && len(all) > 0 {
+			return nil, fmt.Errorf("after statement %d: %w", len(all), syntaxErr)
+		}
 		s, err := unwrap(value, 0)
 		if err != nil {
 			return nil, err
@@ -65,66 +71,87 @@ func Parse(file []byte) (all []Statement, err error) {
 			all = append(all, *s)
 		}
 	}
-	if syntaxErr != nil && len(all) > 0 {
-		return nil, fmt.Errorf("after statement %d: %w", len(all), syntaxErr)
-	}
 	return all, nil
 }
 
 // splitValues returns the elements of a JSON array, or else the consecutive JSON values up to the first error.
-func splitValues(file []byte) (values []json.RawMessage, err error) {
-	if json.Unmarshal(file, &values) == nil {
-		return values, nil
-	}
-	for d := json.NewDecoder(bytes.NewReader(file)); ; {
-		var value json.RawMessage
-		if err := d.Decode(&value); errors.Is(err, io.EOF) {
-			return values, nil
-		} else if err != nil {
-			return values, err
+func splitValues(file []byte) iter.Seq2[rawjson.Value, error] {
+	return func(yield func(rawjson.Value, error) bool) {
+		switch whole := rawjson.Parse(file); {
+		case whole.IsArray():
+			for value := range whole.Elements() {
+				if !yield(value, nil) {
+					return
+				}
+			}
+		case whole != nil:
+			yield(whole, nil)
+		default:
+			for d := json.NewDecoder(bytes.NewReader(file)); ; {
+				var value json.RawMessage
+				err := d.Decode(&value)
+				if errors.Is(err, io.EOF) {
+					return
+				}
+				wantsMore := yield(rawjson.Value(value), err)
+				if !wantsMore || err != nil {
+					return
+				}
+			}
 		}
-		values = append(values, value)
 	}
 }
 
-// unwrap returns the statement that value is or contains, or nil if value has none of the known formats. depth counts
-// the bundles and envelopes around value.
-func unwrap(value []byte, depth int) (*Statement, error) {
-	var v struct {
-		Type                                  string `json:"_type"`
-		MediaType, PredicateType              string
-		PayloadType, Payload, Base64Signature string
-		Subject, Predicate, DSSEEnvelope      json.RawMessage
-	}
-	_ = json.Unmarshal(value, &v) // fields of the right type are decoded despite errors
+// unwrap returns the statement that v is or contains, or nil if v has none of the known formats. depth counts the
+// bundles and envelopes around v.
+func unwrap(v rawjson.Value, depth int) (*Statement, error) {
+	hasText := func(name string) bool { return len(v.Get(name).Bytes()) > 0 }
 	switch {
-	case strings.HasPrefix(v.Type, statementTypePrefix),
-		v.PredicateType != "" && (v.Subject != nil || v.Predicate != nil):
-		var s Statement
-		if err := json.Unmarshal(value, &s); err != nil {
-			return nil, fmt.Errorf("the in-toto statement is malformed: %w", err)
-		}
-		return &s, nil
+	case strings.HasPrefix(v.Get("_type").Text(), statementTypePrefix),
+		hasText("predicateType") && (v.Get("subject") != nil || v.Get("predicate") != nil):
+		return decodeStatement(v)
 	case depth == maxWrappers:
-	case v.DSSEEnvelope != nil, strings.HasPrefix(v.MediaType, bundleTypePrefix):
-		return unwrap(v.DSSEEnvelope, depth+1)
-	case v.Base64Signature != "":
-		return unwrap(decodeBase64(v.Base64Signature), depth+1)
-	case v.Payload != "" && (v.PayloadType != "" || depth > 0):
-		return unwrap(decodeBase64(v.Payload), depth+1)
+	case v.Get("dsseEnvelope") != nil, strings.HasPrefix(v.Get("mediaType").Text(), bundleTypePrefix):
+		return unwrap(v.Get("dsseEnvelope"), depth+1)
+	case hasText("base64Signature"):
+		return unwrap(decodeBase64(v.Get("base64Signature")), depth+1)
+	case hasText("payload") && (hasText("payloadType") || depth > 0):
+		return unwrap(decodeBase64(v.Get("payload")), depth+1)
 	case depth == 0:
 		return nil, nil
 	}
 	return nil, errors.New("the envelope or bundle holds no in-toto statement")
 }
 
-// decodeBase64 decodes standard or URL-safe base64, because DSSE envelopes may use either. It returns nil for invalid
-// input.
-func decodeBase64(text string) []byte {
-	for _, encoding := range []*base64.Encoding{base64.RawStdEncoding, base64.RawURLEncoding} {
-		if b, err := encoding.DecodeString(strings.TrimRight(text, "=\r\n")); err == nil {
-			return b
-		}
+// decodeStatement decodes a statement, without copying its predicate.
+func decodeStatement(v rawjson.Value) (*Statement, error) {
+	var header struct {
+		Type          string    `json:"_type"`
+		Subject       []Subject `json:"subject"`
+		PredicateType string    `json:"predicateType"`
 	}
-	return nil
+	if err := json.Unmarshal(v, &header); err != nil {
+		return nil, fmt.Errorf("the in-toto statement is malformed: %w", err)
+	}
+	return &Statement{
+		Type:          header.Type,
+		Subject:       header.Subject,
+		PredicateType: header.PredicateType,
+		Predicate:     json.RawMessage(v.Get("predicate")),
+	}, nil
+}
+
+// decodeBase64 returns the JSON value in a string of standard or URL-safe base64, because DSSE envelopes may use
+// either. It returns nil for invalid input.
+func decodeBase64(v rawjson.Value) rawjson.Value {
+	text := bytes.TrimRight(v.Bytes(), "=\r\n")
+	encoding := base64.RawStdEncoding
+	if bytes.ContainsAny(text, "-_") {
+		encoding = base64.RawURLEncoding
+	}
+	decoded, err := encoding.AppendDecode(nil, text)
+	if err != nil {
+		return nil
+	}
+	return rawjson.Parse(decoded)
 }

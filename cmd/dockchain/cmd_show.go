@@ -26,7 +26,8 @@ that a holder or the author's keeper answers. In a site, it also finds the image
 members have cached.
 
 For a release, it lists the signatures, SBOMs and provenance that its author has attached, and the
-findings of her newest scan. It downloads no layer, and does not verify those signatures.`,
+findings of her newest scan with each scanner and of each platform. It downloads no layer, and
+does not verify those signatures.`,
 		Example: `  dockchain show alice/debian:12
   dockchain show postgres:17
   dockchain show me/app:1.0 -o json

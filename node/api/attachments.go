@@ -12,7 +12,7 @@ import (
 //
 // See [Client.Attachments].
 type Attachments struct {
-	Scans []Scan       `json:"scans,omitempty"` // the newest scan of the image, and of each platform that has its own
+	Scans []Scan       `json:"scans,omitempty"` // the newest scan of each scanner and platform
 	Items []Attachment `json:"items,omitempty"` // everything else
 	// Incomplete is set if a list of attachments could not be read, so that some may be missing.
 	Incomplete bool `json:"incomplete,omitempty"`
@@ -36,9 +36,13 @@ type Attachment struct {
 
 // Scan is a vulnerability report that an image's author has attached.
 type Scan struct {
-	Platform string    `json:"platform,omitempty"` // set if the report is attached to one platform
-	Scanner  string    `json:"scanner,omitempty"`  // "Trivy" or "Grype"
-	Date     time.Time `json:"date,omitzero"`      // when the scanner ran, according to the report
+	// Platform is the platform that was scanned. It is set if the image has several, or the report is attached to one.
+	Platform string `json:"platform,omitempty"`
+	// PlatformUnknown is set if the image may have several platforms, and the report does not say which was scanned.
+	PlatformUnknown bool `json:"platform_unknown,omitempty"`
+
+	Scanner string    `json:"scanner,omitempty"` // "Trivy" or "Grype"
+	Date    time.Time `json:"date,omitzero"`     // when the scanner ran, according to the report
 	// Findings is left out if the report is too large, in an unknown format, or could not be fetched.
 	Findings *Findings `json:"findings,omitempty"`
 }
@@ -54,7 +58,7 @@ type Findings struct {
 
 // String describes the scan in one line, such as "0 critical, 1 high, 0 medium, 4 low (Trivy, 2027-01-08)".
 func (s Scan) String() string {
-	text := "the newest report is too large, not available or in an unknown format"
+	text := "a report is too large, not available or in an unknown format"
 	var about []string
 	if f := s.Findings; f != nil {
 		text = fmt.Sprintf("%d critical, %d high, %d medium, %d low", f.Critical, f.High, f.Medium, f.Low)
@@ -68,6 +72,8 @@ func (s Scan) String() string {
 	}
 	if s.Platform != "" {
 		about = append(about, s.Platform)
+	} else if s.PlatformUnknown {
+		about = append(about, "unknown platform")
 	}
 	if len(about) == 0 {
 		return text
@@ -89,7 +95,7 @@ func (a Attachments) Formats(kind string) (formats []string) {
 	return formats
 }
 
-// Attachments lists the signatures, SBOMs, provenance and newest scan that the author of a release has attached.
+// Attachments lists the signatures, SBOMs, provenance and newest scans that the author of a release has attached.
 func (c *Client) Attachments(ctx context.Context, target string) (Attachments, error) {
 	return call(ctx, c, RouteAttachments, RefParams{Ref: target})
 }

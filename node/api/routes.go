@@ -30,7 +30,7 @@ var (
 	// missing, the node fetches them from peers and verifies them: at most 8 MiB, within 5 seconds.
 	RouteContents = newRoute[ContentsRequest, Contents]("GET /api/v1/contents")
 	// RouteAttachments lists the signatures, SBOMs and provenance that an author has attached to a release, and
-	// summarizes her newest scan. The node asks peers for missing manifests and reports, for at most 5 seconds.
+	// summarizes her newest scans. The node asks peers for missing manifests and reports, for at most 5 seconds.
 	RouteAttachments = newRoute[RefParams, Attachments]("GET /api/v1/attachments")
 	// RouteReadme returns the README of an image, even if the image is not on this node: as text, and as a parsed
 	// Markdown tree. `digest` is the digest of the text, and `entry` signs it. Links in the tree are absolute, with

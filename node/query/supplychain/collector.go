@@ -25,7 +25,9 @@ type attachment struct {
 	subject subject
 	typ     string // its predicate type, or else its artifact type or media type
 	entry   uint64 // the log entry that signs it
-	age     int    // number of possible reports that follow it in its list
+
+	age       int // number of possible reports that follow it in its list
+	ageInType int // number of attachments of its type that follow it there
 
 	// At most one of these says where its content is.
 	predicate      []byte
@@ -33,7 +35,13 @@ type attachment struct {
 	get            image.Getter
 
 	isRead bool
-	scan   *api.Scan
+	content
+}
+
+// hasScanType reports whether a's type announces a vulnerability report.
+func (a *attachment) hasScanType() bool {
+	kind, _ := classify(a.typ)
+	return kind == kindScan
 }
 
 // mayBeScan reports whether a's type leaves that open. Scanners' own formats have no agreed type.
@@ -48,6 +56,7 @@ type collector struct {
 	reports *lru.LRU[reportKey, content]
 
 	found        []*attachment
+	platforms    platformList
 	isIncomplete bool
 	seen, reads  int
 	bytes        int64
@@ -55,7 +64,7 @@ type collector struct {
 
 // addList adds the attachments of one list, which has the oldest first.
 func (c *collector) addList(list []*attachment) {
-	age := 0
+	age, ageInType := 0, map[string]int{}
 	for _, a := range slices.Backward(list) {
 		if c.seen++; c.seen > maxAttachments {
 			c.isIncomplete = true
@@ -65,6 +74,8 @@ func (c *collector) addList(list []*attachment) {
 			continue
 		}
 		a.age = age
+		a.ageInType = ageInType[a.typ]
+		ageInType[a.typ]++
 		if a.mayBeScan() {
 			age++
 		}
@@ -88,20 +99,17 @@ func (c *collector) addAttestations() {
 // addPlatforms adds the attachments of the platforms in the image's index.
 func (c *collector) addPlatforms(ctx context.Context) {
 	index := c.readList(ctx, c.img.Get, c.img.Root)
+	c.platforms = platformsOf(index)
 	platforms := map[string]subject{} // by digest
-	for _, m := range index.Manifests {
-		if _, isKnown := platforms[m.Digest.String()]; isKnown || m.Platform == nil || image.IsAttestation(m) {
-			continue
-		}
+	for _, s := range c.platforms.all {
 		if len(platforms) == maxPlatforms {
 			c.isIncomplete = true
 			break
 		}
-		if c.img.IsWithdrawn(m.Digest) {
+		if c.img.IsWithdrawn(s.digest) {
 			continue
 		}
-		s := subject{m.Digest, image.FormatPlatform(*m.Platform)}
-		platforms[m.Digest.String()] = s
+		platforms[s.digest.String()] = s
 		c.addTagsOf(ctx, s)
 	}
 	for _, m := range index.Manifests {
@@ -196,14 +204,16 @@ func read(ctx context.Context, get image.Getter, d image.Descriptor) ([]byte, er
 	return b, err
 }
 
-// readReports reads the attachments that may be scans. It starts with the newest of every list, so that the limits cut
-// off only old ones.
+// readReports reads the attachments that may be scans. It starts with the newest of every type in every list, so that
+// the limits cut off only old ones.
 func (c *collector) readReports(ctx context.Context) {
-	slices.SortStableFunc(c.found, func(a, b *attachment) int { return cmp.Compare(a.age, b.age) })
+	slices.SortStableFunc(c.found, func(a, b *attachment) int { return cmp.Compare(a.ageInType, b.ageInType) })
 	var kept []*attachment
 	for _, a := range c.found {
 		var err error
-		if a.mayBeScan() && a.age < maxPerList {
+		isRecent := a.ageInType < maxPerList*c.platforms.countIn(a.subject)
+		isInLog := len(a.predicate) > 0 // so it costs no request
+		if a.mayBeScan() && (isRecent || isInLog) {
 			err = c.readReport(ctx, a)
 		}
 		if !errors.Is(err, errWithdrawn) {
@@ -215,10 +225,11 @@ func (c *collector) readReports(ctx context.Context) {
 
 var errWithdrawn = errors.New("the attachment's file is revoked or blocked")
 
-// readReport fills in a's scan, and its type if the content names a better one.
+// readReport fills in a's content, and its type if the content names a better one.
 func (c *collector) readReport(ctx context.Context, a *attachment) error {
 	if len(a.predicate) > 0 {
-		a.isRead, a.scan = true, parsePredicate(a.predicate)
+		a.isRead = true
+		a.content = c.parseLogged(a.predicate)
 		return nil
 	}
 	if a.manifest.Digest != "" {
@@ -243,8 +254,21 @@ func (c *collector) readReport(ctx context.Context, a *attachment) error {
 		parsed = parseFile(b, a.subject.digest)
 		c.reports.Set(key, parsed)
 	}
-	a.isRead, a.scan, a.typ = true, parsed.scan, cmp.Or(parsed.predicateType, a.typ)
+	a.isRead = true
+	a.content = parsed
+	a.typ = cmp.Or(parsed.predicateType, a.typ)
 	return nil
+}
+
+// parseLogged parses the predicate of a log entry, or remembers it.
+func (c *collector) parseLogged(predicate []byte) content {
+	key := reportKey{file: digest.FromBytes(predicate)}
+	parsed, ok := c.reports.Get(key)
+	if !ok {
+		parsed = parsePredicate(predicate)
+		c.reports.Set(key, parsed)
+	}
+	return parsed
 }
 
 // findFile reads the manifest of the referrer a, and notes its first file.

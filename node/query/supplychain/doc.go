@@ -8,6 +8,9 @@
 //   - her release of a subject's OCI referrers, under the tag sha256-HEX;
 //   - her releases of cosign's tags, sha256-HEX.sig, .att and .sbom.
 //
+// A scan replaces only an earlier one of the same scanner and platform. A report that looked for no vulnerabilities is
+// no scan.
+//
 // The package verifies no signature inside an attachment, and runs no scanner. It reads only manifests and the JSON
 // files that may be scan reports.
 package supplychain

@@ -18,7 +18,7 @@ const (
 	maxAttachments = 2000     // attachments that are looked at
 	maxReads       = 128      // manifests and reports
 	maxBytes       = 16 << 20 // of all manifests and reports
-	maxPerList     = 8        // possible reports that are read from one list, newest first
+	maxPerList     = 8        // files of one type that are read from a list for each platform, newest first
 	maxFormats     = 20       // items in the result
 )
 
@@ -67,7 +67,9 @@ func (l *Lister) List(ctx context.Context, img Image) api.Attachments {
 	c.addTagsOf(ctx, subject{digest: img.Root.Digest})
 	if image.IsIndex(img.Root.MediaType) {
 		c.addPlatforms(ctx)
+	} else {
+		c.platforms = platformList{isSingle: true}
 	}
 	c.readReports(ctx)
-	return summarize(c.found, c.isIncomplete)
+	return summarize(c.found, c.platforms, c.isIncomplete)
 }

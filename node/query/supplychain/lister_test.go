@@ -165,18 +165,15 @@ func TestListPicksNewestScan(t *testing.T) {
 	grype, trivy := r.scan(r.root, grypeReport, "2026-04-05"), r.scan(r.root, trivyReport, "2026-03-02")
 	r.release(r.root, ".att", r.manifest("", grype, trivy))
 	r.attest(vulnType, vulnPredicate(cleanReport, "2026-01-01"))
-	r.want(grypeSummary)
+	r.want(grypeSummary, trivySummary)
 
 	r.withdrawn[grype.Digest] = true
 	r.want(trivySummary)
 
-	r.release(r.root, ".att", r.manifest("", trivy, r.scan(r.root, `{"version":"2.1.0","runs":[]}`, "2026-05-01")))
-	r.want("the newest report is too large, not available or in an unknown format", "1 other "+vulnType)
-
 	huge := r.scan(r.root, cleanReport, "2026-06-01")
 	huge.Size = image.MaxManifest + 1
 	r.release(r.root, ".att", r.manifest("", trivy, huge))
-	r.want("the newest report is too large, not available or in an unknown format")
+	r.want(trivySummary, unreadable)
 	if slices.Contains(r.reads, huge.Digest) {
 		t.Error("read a report beyond the limit")
 	}

@@ -1,116 +1,88 @@
 package supplychain
 
 import (
-	"encoding/json"
-	"slices"
-	"strings"
+	"bytes"
 	"time"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/internal/rawjson"
 	"github.com/dockchains/dockchain/ledger/intoto"
 	"github.com/dockchains/dockchain/node/api"
 )
 
-// content is what an attached file turned out to be.
+// content is what an attached file or predicate turned out to be.
 type content struct {
 	predicateType string    // "" unless the file holds an in-toto statement
-	scan          *api.Scan // nil unless it is a report in a known format
+	isKnownFormat bool      // it is a report of Trivy or Grype, on vulnerabilities or on something else
+	scan          *api.Scan // nil unless that report is on vulnerabilities; with the platform that it names
+	imageID       string    // the digest of the scanned image's config, if the report has it
+	// isAmbiguous is set if a report on something else could look like this scan, which found no vulnerability.
+	isAmbiguous bool
 }
 
 // parseFile reads a bare report, or an in-toto statement in any of its envelopes. A statement about another image than
 // subject is no scan of it.
-func parseFile(file []byte, subject digest.Digest) content {
+func parseFile(file []byte, subject digest.Digest) (c content) {
 	statements, err := intoto.Parse(file)
 	if err != nil {
 		return content{}
 	}
 	if len(statements) == 0 {
-		return content{scan: parsePredicate(file)}
+		return parsePredicate(file)
 	}
 	s := statements[0]
-	c := content{predicateType: shorten(s.PredicateType)}
 	if s.IsAbout(subject) {
-		c.scan = parsePredicate(s.Predicate)
+		c = parsePredicate(s.Predicate)
+	}
+	c.predicateType = shorten(s.PredicateType)
+	return c
+}
+
+// parsePredicate reads a scanner's JSON report, which may be inside cosign's vuln or custom predicate.
+func parsePredicate(predicate []byte) content {
+	p := rawjson.Parse(predicate)
+	report, isInVulnPredicate := findReport(p)
+	c := parseTrivy(report, isInVulnPredicate)
+	if !c.isKnownFormat {
+		c = parseGrype(report)
+	}
+	if c.scan != nil && c.scan.Date.IsZero() {
+		c.scan.Date = firstDate(p.Get("metadata").Get("scanFinishedOn").Text(), p.Get("Timestamp").Text())
 	}
 	return c
 }
 
-// parsePredicate reads a scanner's JSON report, which may be inside cosign's vuln or custom predicate. It returns nil
-// for anything else. The vuln predicate has "scanner" in cosign's code, and "scanners" in its specification:
+// findReport returns the report in cosign's vuln or custom predicate, or else the predicate itself. The vuln predicate
+// has "scanner" in cosign's code, and "scanners" in its specification:
 // https://github.com/sigstore/cosign/blob/main/specs/COSIGN_VULN_ATTESTATION_SPEC.md
-func parsePredicate(predicate []byte) *api.Scan {
-	type scanner struct{ Result json.RawMessage }
-	var p struct {
-		Scanner  scanner
-		Scanners [1]scanner
-		Metadata struct{ ScanFinishedOn string }
-
-		Data, Timestamp string // of the custom predicate
+func findReport(predicate rawjson.Value) (report rawjson.Value, isInVulnPredicate bool) {
+	if result := predicate.Get("scanner").Get("result"); !result.IsNull() {
+		return result, true
 	}
-	_ = json.Unmarshal(predicate, &p) // fields of the right type are decoded despite errors
-	for _, report := range [][]byte{p.Scanner.Result, p.Scanners[0].Result, []byte(p.Data), predicate} {
-		for _, parse := range []func([]byte) *api.Scan{parseTrivy, parseGrype} {
-			scan := parse(report)
-			if scan == nil {
-				continue
-			}
-			if scan.Date.IsZero() {
-				scan.Date = firstDate(p.Metadata.ScanFinishedOn, p.Timestamp)
-			}
-			return scan
+	for scanner := range predicate.Get("scanners").Elements() {
+		if result := scanner.Get("result"); !result.IsNull() {
+			return result, true
 		}
 	}
-	return nil
+	if data := rawjson.Parse(predicate.Get("Data").Bytes()); data != nil {
+		return data, false
+	}
+	return predicate, false
 }
 
-// parseTrivy reads the output of trivy --format json. A report without findings may have no Results, and those of
-// older versions have no date.
-func parseTrivy(report []byte) *api.Scan {
-	var r struct {
-		SchemaVersion int
-		ArtifactType  string
-		CreatedAt     any
-		Results       []struct{ Vulnerabilities, Secrets []struct{ Severity string } }
-	}
-	if json.Unmarshal(report, &r) != nil || r.SchemaVersion != 2 || r.ArtifactType == "" {
-		return nil
-	}
-	created, _ := r.CreatedAt.(string)
-	scan := &api.Scan{Scanner: "Trivy", Date: firstDate(created), Findings: &api.Findings{}}
-	for _, result := range r.Results {
-		for _, v := range slices.Concat(result.Vulnerabilities, result.Secrets) {
-			count(scan.Findings, v.Severity)
-		}
-	}
-	return scan
-}
-
-// parseGrype reads the output of grype -o json.
-func parseGrype(report []byte) *api.Scan {
-	var r struct {
-		Descriptor struct{ Name, Timestamp string }
-		Matches    []struct{ Vulnerability struct{ Severity string } }
-	}
-	if json.Unmarshal(report, &r) != nil || r.Descriptor.Name != "grype" || r.Matches == nil {
-		return nil
-	}
-	scan := &api.Scan{Scanner: "Grype", Date: firstDate(r.Descriptor.Timestamp), Findings: &api.Findings{}}
-	for _, m := range r.Matches {
-		count(scan.Findings, m.Vulnerability.Severity)
-	}
-	return scan
-}
-
-func count(f *api.Findings, severity string) {
-	switch strings.ToLower(severity) {
-	case "critical":
+// count adds a finding of the given severity to f.
+func count(f *api.Findings, severity rawjson.Value) {
+	text := severity.Bytes()
+	is := func(name string) bool { return bytes.EqualFold(text, []byte(name)) }
+	switch {
+	case is("critical"):
 		f.Critical++
-	case "high":
+	case is("high"):
 		f.High++
-	case "medium":
+	case is("medium"):
 		f.Medium++
-	case "low", "negligible":
+	case is("low"), is("negligible"):
 		f.Low++
 	default:
 		f.Unknown++

@@ -1,11 +1,11 @@
-// What an author has attached to a release: her newest scan, signatures, SBOMs and provenance.
+// What an author has attached to a release: her newest scans, signatures, SBOMs and provenance.
 import {facts, heading, make, quoted, sheet, soft} from "./elements.js";
 import {date} from "./words.js";
 import {toned} from "./cards.js";
 
 /**
  * @typedef {{critical: number, high: number, medium: number, low: number, unknown: number}} Findings
- * @typedef {{platform?: string, scanner?: string, date?: string, findings?: Findings}} Scan
+ * @typedef {{platform?: string, platform_unknown?: boolean, scanner?: string, date?: string, findings?: Findings}} Scan
  * @typedef {{kind: string, format: string, count: number}} Attachment
  */
 
@@ -18,9 +18,10 @@ const severityCounts = ({critical, high, medium, low, unknown}) => [
 
 /** @param {Scan} scan */
 function scanSummary(scan) {
-  const details = [scan.scanner, scan.findings && (scan.date ? date(scan.date) : "undated"), scan.platform];
+  const platform = scan.platform_unknown ? "unknown platform" : scan.platform;
+  const details = [scan.scanner, scan.findings && (scan.date ? date(scan.date) : "undated"), platform];
   return make("div", {},
-    scan.findings ? severityCounts(scan.findings) : "The newest report is too large, not available or in an unknown format.",
+    scan.findings ? severityCounts(scan.findings) : "A report is too large, not available or in an unknown format.",
     make("div", {class: "small soft"}, details.filter(Boolean).join(", ")));
 }
 

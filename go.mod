@@ -71,6 +71,7 @@ require (
 )
 
 require (
+	github.com/buger/jsonparser v1.6.1
 	github.com/containerd/containerd/api v1.11.1
 	github.com/containerd/containerd/v2 v2.3.8
 	github.com/containerd/continuity v0.5.0

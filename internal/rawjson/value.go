@@ -6,6 +6,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"iter"
+
+	"github.com/buger/jsonparser"
 )
 
 const whiteSpace = " \t\r\n"
@@ -79,43 +81,9 @@ func (v Value) Text() string { return string(v.Bytes()) }
 // next returns the next key or value in the rest of a valid object or array, or nil at its end.
 func next(text []byte) (v Value, rest []byte) {
 	text = bytes.TrimLeft(text, whiteSpace+",:")
-	end := 0
-	switch text[0] {
-	case '}', ']':
+	_, _, end, err := jsonparser.Get(text)
+	if err != nil { // a closing bracket
 		return nil, nil
-	case '"':
-		end = stringEnd(text, 0)
-	case '{', '[':
-		end = containerEnd(text)
-	default:
-		end = bytes.IndexAny(text, whiteSpace+",]}")
 	}
 	return text[:end:end], text[end:]
-}
-
-// stringEnd returns the offset after the string that begins at text[start].
-func stringEnd(text []byte, start int) int {
-	i := start + 1
-	for ; text[i] != '"'; i++ {
-		if text[i] == '\\' {
-			i++
-		}
-	}
-	return i + 1
-}
-
-// containerEnd returns the offset after the object or array that text begins with.
-func containerEnd(text []byte) int {
-	i := 1
-	for depth := 1; depth > 0; i++ {
-		switch text[i] {
-		case '"':
-			i = stringEnd(text, i) - 1
-		case '{', '[':
-			depth++
-		case '}', ']':
-			depth--
-		}
-	}
-	return i
 }

@@ -233,13 +233,13 @@ func (l *readingLab) attempt() outcome {
 		if err != nil {
 			return l.failure(err)
 		}
-		return l.judged(f.Verdict, f.Digest, l.signers(f.Author, f.SignedBy), f.Behind, f.Old)
+		return l.judged(f.Verdict, f.Digest, l.signers(cmp.Or(f.Author, f.ReleasedBy), f.SignedBy), f.Behind, f.Old)
 	case verifying:
 		v, err := c.VerifyImage(ctx, api.VerifyRequest{Target: l.target}, nil)
 		if err != nil {
 			return l.failure(err)
 		}
-		return l.judged(v.Verdict, v.Digest, l.signers(v.Author, nil), v.Behind)
+		return l.judged(v.Verdict, v.Digest, l.signers(v.Author, v.SignedBy), v.Behind)
 	case showing:
 		return l.show()
 	case aliasing:

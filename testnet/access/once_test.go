@@ -62,7 +62,7 @@ type requestFault struct {
 const rateLimitPause = 10 * time.Second
 
 var requestFaults = []requestFault{
-	{"429", world.WrongStatus(http.StatusTooManyRequests), regexp.MustCompile(`(?i)\b429\b|too many requests`), rateLimitPause},
+	{"429", world.WrongStatus(http.StatusTooManyRequests), regexp.MustCompile(`(?i)\b429\b|too many requests|rate limit`), rateLimitPause},
 	{"502", world.WrongStatus(http.StatusBadGateway), regexp.MustCompile(`\b502\b`), 0},
 	{"cut", world.Cut(), regexp.MustCompile(`\bEOF\b|connection (reset|closed)|closed the connection`), 0},
 	{"stall", world.Lost(), regexp.MustCompile(`(did not|does not|no) answer|timeout|deadline exceeded|silent|stalled|sent nothing`), 0},

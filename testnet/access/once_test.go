@@ -70,7 +70,7 @@ var requestFaults = []requestFault{
 
 // wrongBlame matches messages that take a failed request for an answer about the author, her proof or her signature.
 var wrongBlame = regexp.MustCompile(`not the image of an author|push it again|does not belong to a verified author|` +
-	`let everybody read|did not sign|belongs to another registry|does not exist`)
+	`let everybody read|did not sign|belongs to another registry|does not exist|stick`)
 
 // An undisturbedRun is the result of an operation without a fault.
 type undisturbedRun struct {

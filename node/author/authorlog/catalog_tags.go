@@ -101,8 +101,12 @@ func (c *Catalog) tagsAfter(t Target, after string, limit int) (all []ledger.Tag
 	return all, upTo, nil
 }
 
-// NotFoundError returns an ErrNotFound for t that suggests similar tags or repositories.
+// NotFoundError returns an ErrNotFound for t that suggests similar tags or repositories. If the registry in the link t
+// could not be asked, it returns that failure instead.
 func (c *Catalog) NotFoundError(t Target) error {
+	if err := c.deps.Validator.linkFailure(t); err != nil {
+		return err
+	}
 	if behind := c.Outdated(t.Author); behind != "" {
 		return fmt.Errorf("%w: no release of %s is known, but %s", api.ErrNotFound, t.Text, behind)
 	}

@@ -2,13 +2,12 @@ package authorlog
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/store"
 )
 
@@ -21,8 +20,11 @@ var errNoAnswer = errors.New("it has not answered in time")
 type logRequest struct {
 	began     time.Time
 	isRunning bool
-	err       error     // of the last one that has ended
-	answered  time.Time // when the last successful one to a host began; registrykeeper.Contact has that of a keeper
+	err       error // of the last one that has ended
+
+	// These are only for hosts.
+	answered time.Time // when the last successful one began; registrykeeper.Contact has that of a keeper
+	timeouts int       // how many in a row have failed slowly
 }
 
 // failure returns why the request has brought nothing, or nil.
@@ -33,8 +35,21 @@ func (r logRequest) failure() error {
 	return r.err
 }
 
-func (r logRequest) hasTimedOut() bool {
-	return errors.Is(r.err, context.DeadlineExceeded) || errors.Is(r.err, os.ErrDeadlineExceeded)
+// linkFailure returns an error if the last request to the registry in the link t has failed.
+func (j *Validator) linkFailure(t Target) error {
+	if t.Magnet == nil {
+		return nil
+	}
+	if err, _ := j.linkRequests.Get(linkKey{t.Author, t.Magnet.Keeper}); err != nil {
+		return fmt.Errorf("%w what the link's author has released: %v", api.ErrUnchecked, err)
+	}
+	return nil
+}
+
+// A linkKey names the log that a link points to.
+type linkKey struct {
+	author    ledger.AuthorID
+	namespace string
 }
 
 // outageReason says that the last request to author's keeper or host has failed, and from when the stored log is. It

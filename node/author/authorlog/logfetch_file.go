@@ -83,7 +83,7 @@ func (syncer *Syncer) Import(ctx context.Context, author ledger.AuthorID, log *t
 	}
 	defer syncer.deps.Quotas.State.MarkAwaited(author)()
 	before := syncer.LocalSize(ctx, author)
-	err := syncer.addCopy(ctx, author, tiledLog{log, author}, more)
+	err := syncer.addCopy(ctx, author, tiledLog{log, author, api.ErrStickDamaged}, more)
 	syncer.deps.Validator.Invalidate()
 	if err != nil {
 		return err
@@ -143,7 +143,8 @@ func (p *LogFetch) readFile(ctx context.Context, from uint64) (*reconcile.Part, 
 // A tiledLog is a logFile in the format of package tiles.
 type tiledLog struct {
 	*tiles.Reader
-	author ledger.AuthorID
+	author    ledger.AuthorID
+	errUnread error // for a tile that cannot be read
 }
 
 func (l tiledLog) Entries(ctx context.Context, from uint64, fn func(leaf []byte) error) error {
@@ -154,7 +155,7 @@ func (l tiledLog) Entries(ctx context.Context, from uint64, fn func(leaf []byte)
 		return refusal
 	})
 	if err != nil && refusal == nil {
-		return fmt.Errorf("%w: %v", api.ErrStickDamaged, err)
+		return fmt.Errorf("%w: %v", l.errUnread, err)
 	}
 	return err
 }

@@ -23,6 +23,8 @@ const (
 	hostPollInterval = time.Hour
 )
 
+var errLogIncomplete = errors.New("a part of the log is missing")
+
 // hostedHead is the resource [hosts.HeadPath] of a log.
 type hostedHead struct {
 	Checkpoint []byte `json:"checkpoint"`
@@ -51,11 +53,13 @@ func (syncer *Syncer) FetchFromHost(ctx context.Context, author ledger.AuthorID,
 	}
 	requests := syncer.deps.Validator.hostRequests
 	last, _ := requests.Get(author)
-	last.began, last.err = began, err
+	ended := logRequest{began: began, err: err, answered: last.answered}
 	if err == nil {
-		last.answered = began
+		ended.answered = began
+	} else if time.Since(began) > refreshTimeout/2 {
+		ended.timeouts = last.timeouts + 1
 	}
-	requests.Set(author, last)
+	requests.Set(author, ended)
 	return err
 }
 
@@ -97,11 +101,11 @@ func (syncer *Syncer) fetchByHTTPS(ctx context.Context, author ledger.AuthorID, 
 	if err != nil {
 		return err
 	}
-	return syncer.addCopy(ctx, author, tiledLog{log, author}, head.extras)
+	return syncer.addCopy(ctx, author, tiledLog{log, author, errLogIncomplete}, head.extras)
 }
 
 // askHost updates author's log from her host, if she has one. It leaves out a host that was asked within maxAge, or has
-// lately timed out.
+// lately timed out twice.
 func (syncer *Syncer) askHost(ctx context.Context, author ledger.AuthorID, maxAge time.Duration) {
 	domain, oldest := syncer.deps.Hosts.Of(author), time.Now().Add(-maxAge)
 	if domain == "" || author == syncer.deps.Me.ID {
@@ -113,7 +117,7 @@ func (syncer *Syncer) askHost(ctx context.Context, author ledger.AuthorID, maxAg
 	}
 	defer unlock()
 	last, _ := syncer.deps.Validator.hostRequests.Get(author)
-	isSilent := last.hasTimedOut() && time.Since(last.began) < unreachableTTL
+	isSilent := last.timeouts > 1 && time.Since(last.began) < unreachableTTL
 	if last.began.After(oldest) || isSilent {
 		return
 	}

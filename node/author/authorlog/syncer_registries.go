@@ -89,7 +89,17 @@ func (syncer *Syncer) FetchFromLink(ctx context.Context, t Target) error {
 	if namespace == "" {
 		return nil
 	}
-	return syncer.fetchFromRegistry(ctx, t.Author, namespace)
+	err := syncer.fetchFromRegistry(ctx, t.Author, namespace)
+	syncer.deps.Validator.linkRequests.Set(linkKey{t.Author, namespace}, failureOf(err))
+	return err
+}
+
+// failureOf returns the error of a request to a registry, or nil if that says that it has no such log.
+func failureOf(err error) error {
+	if errors.Is(err, api.ErrRegistryNotFound) {
+		return nil
+	}
+	return err
 }
 
 // KeeperOfLink returns the registry namespace in the magnet link t, or "" if there is none that this node may ask.
@@ -204,11 +214,7 @@ func (syncer *Syncer) pollKeeper(ctx context.Context, author ledger.AuthorID) {
 			err = syncer.fetchFromRegistry(ctx, author, asked)
 		}
 	}
-	ended := logRequest{began: began, err: err}
-	if errors.Is(err, api.ErrRegistryNotFound) { // that is an answer
-		ended.err = nil
-	}
-	requests.Set(author, ended)
+	requests.Set(author, logRequest{began: began, err: failureOf(err)})
 	if err != nil {
 		syncer.log.Debug("cannot fetch a log from its keeper", "author", author, "err", err)
 	}

@@ -40,7 +40,9 @@ type Validator struct {
 	incomplete *incompleteLogs
 	notices    *notices.Store
 
-	hostRequests, keeperRequests *lru.LRU[ledger.AuthorID, logRequest] // the Syncer writes them
+	// The Syncer records here how its last requests for each log have ended.
+	hostRequests, keeperRequests *lru.LRU[ledger.AuthorID, logRequest]
+	linkRequests                 *lru.LRU[linkKey, error]
 }
 
 // NewValidator returns a Validator with the blocks saved in deps.Store.
@@ -48,6 +50,7 @@ func NewValidator(rule policy.Rule, deps ValidatorDeps, log *slog.Logger) (_ *Va
 	v := &Validator{deps: deps, log: log, Rule: rule, Verdicts: NewVerdictCache()}
 	v.newer.byAuthor = lru.New[ledger.AuthorID, newerHead](maxNewerHeads)
 	v.hostRequests = lru.New[ledger.AuthorID, logRequest](maxRefreshStates)
+	v.linkRequests = lru.New[linkKey, error](maxRefreshStates)
 	v.keeperRequests = lru.New[ledger.AuthorID, logRequest](maxRefreshStates)
 	if v.Blocks, err = openBlocks(deps.Store.Storage(), v.Invalidate, deps.ParseTarget); err != nil {
 		return nil, err

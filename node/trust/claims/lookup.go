@@ -138,6 +138,8 @@ func (n *Names) WithDomainLookup(ctx context.Context, target string, use func() 
 	switch {
 	case claimed && why != nil && !isUnknown:
 		return why
+	case isUnknown && errors.Is(err, api.ErrOtherRegistry): // that is what could not be found out
+		return why
 	case isUnknown && !errors.Is(err, api.ErrUpstream): // which names a failed request itself
 		return fmt.Errorf("%w; %v", err, why)
 	}

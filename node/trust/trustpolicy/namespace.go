@@ -113,7 +113,7 @@ func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image
 	author, repo := vf.namespaceOwner(ctx, ref)
 	if author == "" {
 		if unknown := vf.deps.Catalog.Claims().NamespaceFailure(ref.Repository()); unknown != nil && err != nil {
-			return v, fmt.Errorf("%w; %v", err, unknown)
+			return v, unknown
 		}
 		return v, err
 	}

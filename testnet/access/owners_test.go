@@ -1,0 +1,170 @@
+package access
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/dockchains/dockchain/node/api"
+	testnet "github.com/dockchains/dockchain/testnet/harness"
+	"github.com/dockchains/dockchain/testnet/internal/fixture"
+	"github.com/dockchains/dockchain/testnet/internal/sim"
+	"github.com/dockchains/dockchain/testnet/internal/world"
+)
+
+// A namespaceLab has Alice's namespace, which is also her keeper, and Bob's node, which meets no peer.
+type namespaceLab struct {
+	world.KeptNamespace
+	t        *sim.T
+	registry *world.Registry
+	bob      *world.Member
+}
+
+func newNamespaceLab(t *sim.T) *namespaceLab {
+	w := world.New(t)
+	l := &namespaceLab{KeptNamespace: w.Registry.AddKeptNamespace("alice"), t: t, registry: w.Registry, bob: w.Stranger()}
+	w.Partition(l.Author)
+	return l
+}
+
+// ship releases img as REPO:TAG, and pushes it under the same name.
+func (l *namespaceLab) ship(name string, spec testnet.Image) *world.Image {
+	img := l.Author.PublishImage(name, spec.Lay(l.t))
+	l.Upload()
+	return l.registry.Tag("alice/"+name, img)
+}
+
+// readLog gives Bob her newest log.
+func (l *namespaceLab) readLog() {
+	l.t.Helper()
+	l.Upload()
+	time.Sleep(5 * time.Second) // an answer is reused for a moment
+	if err := l.bob.API().SetAlias(l.t.Context(), api.Alias{Name: "alice", Author: l.Name}); err != nil {
+		l.t.Fatal(err)
+	}
+}
+
+func small(seed uint64, platforms ...string) testnet.Image {
+	return testnet.Image{Seed: seed, Layers: []int64{500}, Platforms: platforms}
+}
+
+func revoke(t *sim.T, author *world.Member, target string) {
+	t.Helper()
+	if _, err := author.API().Revoke(t.Context(), api.RevokeRequest{Target: target, Reason: revocationReason}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// wantRevoked checks that m refuses name in each way, with the author's reason.
+func wantRevoked(t *sim.T, m *world.Member, name string) {
+	t.Helper()
+	_, err := fetch(t, m, name)
+	wantError(t, "fetch "+name, err, api.ErrRejected, revocationReason)
+	_, err = m.API().Pin(t.Context(), api.PinRequest{Target: name}, nil)
+	wantError(t, "pin "+name, err, api.ErrRejected, revocationReason)
+	m.Pull(name).WantStatus(http.StatusForbidden)
+}
+
+func TestOwnersRevocationsNeedNoRule(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		l := newNamespaceLab(t)
+		bad, tidied := l.ship("app:1", small(1, "linux/amd64", "linux/arm64")), l.ship("app:2", small(2))
+		l.ship("app:3", small(3))
+		l.readLog()
+		l.bob.Pull(bad.Name).WantImage(bad)
+		platform, err := fetch(t, l.bob, bad.Name)
+		if err != nil || platform.ReleasedBy != "alice" {
+			t.Fatalf("fetch gives an image that %q has released, %v; want alice", platform.ReleasedBy, err)
+		}
+
+		for _, target := range []string{bad.Root.Digest.String(), "me/app:2", "me/app:3"} {
+			revoke(t, l.Author, target)
+		}
+		l.readLog()
+		unreleased := l.registry.Push("alice/app:3", 500)
+		asked := l.registry.Requests("/dockchain/")
+		for _, name := range []string{bad.Name, bad.ByDigest(), l.Name + "/app@" + platform.Digest, tidied.Name} {
+			wantRevoked(t, l.bob, name)
+		}
+		if s, err := l.bob.API().Show(t.Context(), bad.Name); err != nil || !strings.Contains(s.Revoked, revocationReason) {
+			t.Errorf("show says that it is revoked for %q, %v", s.Revoked, err)
+		}
+		l.bob.Pull(tidied.ByDigest()).WantImage(tidied)
+		if got, err := fetch(t, l.bob, unreleased.Name); err != nil || got.ReleasedBy != "" {
+			t.Errorf("a revoked tag with another image: fetch names %q, %v; want nobody", got.ReleasedBy, err)
+		}
+		if more := l.registry.Requests("/dockchain/") - asked; more > 0 {
+			t.Errorf("that took %d requests for her log, want none", more)
+		}
+	})
+}
+
+// Docker asks only for layers if it has the manifest.
+func TestOwnersRevocationCoversLayers(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		l := newNamespaceLab(t)
+		bad := l.ship("app:1", small(1))
+		l.bob.Pull(bad.Name).WantImage(bad)
+		revoke(t, l.Author, bad.Root.Digest.String())
+		l.readLog()
+		l.bob.Containerd().PullBlob(bad.Name, fixture.LargestBlob(bad.Layout)).WantStatus(http.StatusForbidden)
+	})
+}
+
+func TestRuleAsksOwnersKeeper(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		l := newNamespaceLab(t)
+		first := l.ship("app:1", small(1))
+		l.readLog()
+		_, err := l.bob.API().Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{l.Author.Author()}})
+		if err == nil {
+			_, err = l.bob.API().Require(t.Context(), api.TrustRule{Images: l.Name + "/*", Signatures: 1, Of: []string{"alice"}})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		l.bob.Pull(first.Name).WantImage(first)
+		time.Sleep(time.Second)
+		second := l.ship("app:2", small(2))
+		l.bob.Pull(second.Name).WantImage(second)
+
+		revoke(t, l.Author, first.Root.Digest.String())
+		l.Upload()
+		time.Sleep(keeperPause)
+		l.bob.Pull(first.Name).WantStatus(http.StatusForbidden)
+	})
+}
+
+// Once an address has spent its limit at Docker Hub, HEAD still shows that a log has changed, but GET fails.
+func TestChangedLogThatCannotBeRead(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		l := newNamespaceLab(t)
+		app := l.ship("app:1", small(1))
+		l.readLog()
+		got, err := fetch(t, l.bob, "alice/app:1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		revoke(t, l.Author, "me/app:1")
+		l.Upload()
+		l.bob.Restart()
+		mend := l.registry.Refuse("GET of the log", http.StatusTooManyRequests, func(req *http.Request) bool {
+			return req.Method == http.MethodGet && strings.HasSuffix(req.URL.Path, "/manifests/log")
+		})
+		for _, target := range []string{"alice/app:1", "alice/app@" + got.Digest, got.Magnet, app.Name} {
+			_, err := l.bob.API().Verify(t.Context(), target, nil)
+			wantError(t, "verify "+target, err, api.ErrUnchecked, l.Name+" has changed")
+			_, err = fetch(t, l.bob, target)
+			wantError(t, "fetch "+target, err, api.ErrUnchecked, l.Name+" has changed")
+		}
+		for _, name := range []string{"alice/app:1", app.Name} {
+			fixture.WantWords(t, "the pull's warning", l.bob.Pull(name).WantImage(app).Warning, "has changed", "as of 20")
+		}
+
+		mend()
+		time.Sleep(keeperPause)
+		_, err = fetch(t, l.bob, "alice/app:1")
+		wantError(t, "fetch", err, api.ErrRejected, revocationReason)
+	})
+}

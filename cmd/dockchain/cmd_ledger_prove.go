@@ -29,7 +29,8 @@ func newLedgerProveCommand(g *global) command {
 
 For AUTHOR/REPO:TAG, it proves that this is the latest release of the tag and is not revoked, as
 of the checkpoint in the proof. For a magnet link, a digest, or a release from before its
-repository was transferred, it proves that the release is in its author's log.
+repository was transferred, it proves that the release is in its author's log, and whether it is
+revoked. A revoked release gets a proof too, and dockchain ledger verify exits with 12 for it.
 
 --signatures also proves who signed the image, as far as this node knows: each signature, that it
 was still valid, and which witnesses saw that. TARGET can then also be an image of another

@@ -39,9 +39,9 @@ func newLedgerVerifyCommand(g *global) command {
 		Use:   "verify FILE [IMAGE]",
 		Short: "Check a proof offline",
 		Long: `Check a proof offline, without a node. FILE is the output of dockchain ledger prove in the
-format dockchain or tlog; - is standard input. If the proof is invalid, the exit code is 12. A proof
-cannot show what an author said after its checkpoint. Its dates mean "not later than", never "not
-earlier".
+format dockchain or tlog; - is standard input. If the proof is invalid or shows that the release is
+revoked, the exit code is 12. A proof cannot show what an author said after its checkpoint. Its
+dates mean "not later than", never "not earlier".
 
 IMAGE is the image that you have, as an OCI layout or an archive. It is checked as by dockchain
 verify, with the signatures in the proof. If it has several images, IMAGE:NAME checks only that
@@ -157,8 +157,12 @@ func (g *global) printProof(res authorlog.CheckedSignatures) error {
 	if err := g.ui.print(v); err != nil {
 		return err
 	}
+	hasOnlyRelease := res.Release != nil && len(res.Signatures) == 1
+	if hasOnlyRelease && res.Kind == api.ProofEntry {
+		g.ui.note("this proof does not show whether the release was revoked; dockchain verify asks for the author's log")
+	}
 	err := res.Refusal()
-	if err != nil && res.Kind != api.ProofSignatures {
+	if err != nil && hasOnlyRelease && res.Signatures[0].State == people.Good {
 		g.ui.note("the proof has only the publisher's signature; to include those of others: dockchain ledger prove TARGET --signatures")
 	}
 	return err
@@ -214,8 +218,19 @@ func checkedView(p authorlog.CheckedProof) view {
 	return v
 }
 
+// signaturesOutput is the JSON output for a proof of signatures. It also has the fields of the output for a proof by
+// tag, so that a script finds the release in the same place, however it was named.
+type signaturesOutput struct {
+	authorlog.CheckedSignatures
+	releaseFields
+}
+
+// releaseFields embeds the release one level deeper, so that its kind and digest yield to those of the whole proof.
+type releaseFields struct{ *authorlog.CheckedProof }
+
 func signaturesView(c authorlog.CheckedSignatures) view {
-	v := view{value: c, names: []string{c.Repository + "@" + c.Digest}, header: []string{"STATE", "WHO", "SIGNED IN", "NOTE"}}
+	out := signaturesOutput{c, releaseFields{c.Release}}
+	v := view{value: out, names: []string{c.Repository + "@" + c.Digest}, header: []string{"STATE", "WHO", "SIGNED IN", "NOTE"}}
 	for _, s := range c.Signatures {
 		note := []string{}
 		if s.Why != "" {

@@ -66,7 +66,9 @@ func (g *global) printAccepted(res authorlog.CheckedSignatures) error {
 		g.ui.note("nobody you trust vouches for this image, and anyone can use any name; " +
 			"to trust a signer: dockchain trust add NAME AUTHOR")
 	}
-	g.ui.note("a proof knows nothing of later revocations; dockchain verify asks for the author's newest log")
+	if res.Kind != api.ProofEntry { // printProof has said that this kind shows no revocation at all
+		g.ui.note("a proof knows nothing of later revocations; dockchain verify asks for the author's newest log")
+	}
 	return nil
 }
 

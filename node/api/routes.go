@@ -381,8 +381,9 @@ var (
 	RouteLog = newRoute[LogRequest, Log]("GET /api/v1/ledger/log")
 	// RouteLogEntry returns one complete entry.
 	RouteLogEntry = newRoute[LogEntryParams, LogEntry]("GET /api/v1/ledger/entry")
-	// RouteProve returns a proof of a release that can be checked without a node. With `signatures=true`, it also
-	// proves who signed the image. The format `tlog` is a C2SP tlog-proof, and `sigstore` is one bundle per line.
+	// RouteProve returns a proof of a release that can be checked without a node. A proof by digest or link shows
+	// whether the release is revoked. With `signatures=true`, it also proves who else signed the image. The format `tlog`
+	// is a C2SP tlog-proof, which proves only that the release is in the log. `sigstore` is one bundle per line.
 	RouteProve = newRoute[ProveParams, LedgerProof]("GET /api/v1/ledger/prove")
 	// RouteAttachProof proves who signed an image of yours, and attaches the proof to the image in the registry.
 	RouteAttachProof = newRoute[AttachParams, AttachedProof]("POST /api/v1/ledger/attach")

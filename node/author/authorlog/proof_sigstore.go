@@ -28,7 +28,7 @@ func sigstoreBundles(p api.LedgerProof) (api.LedgerProof, error) {
 		}
 	}
 	if b.Len() == 0 {
-		return p, fmt.Errorf("%w: this image has no signature that sigstore's tools can read", api.ErrNotFound)
+		return p, fmt.Errorf("%w: this image has no valid signature that sigstore's tools can read", api.ErrNotFound)
 	}
 	p.Proof = b.String()
 	return p, nil

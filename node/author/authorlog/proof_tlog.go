@@ -13,7 +13,7 @@ import (
 // Formats of a proof.
 const (
 	formatOwn  = "dockchain" // dockchain's own JSON proof format, as package ledger encodes it
-	formatTlog = "tlog"      // a C2SP tlog-proof (https://c2sp.org/tlog-proof)
+	FormatTlog = "tlog"      // a C2SP tlog-proof (https://c2sp.org/tlog-proof); see [Reader.ProveInclusion]
 )
 
 // ProofIn converts p to another format. "" and "dockchain" return p unchanged. "sigstore" returns Sigstore bundles,
@@ -29,14 +29,14 @@ func ProofIn(p api.LedgerProof, format string) (api.LedgerProof, error) {
 	case formatSigstore:
 		p.Dates, p.Manifests = "", ""
 		return sigstoreBundles(p)
-	case formatTlog:
+	case FormatTlog:
 		p.Dates, p.Manifests = "", ""
 		if p.Kind == api.ProofSignatures {
 			return api.LedgerProof{}, fmt.Errorf("%w: a tlog-proof covers only the release; leave out the signatures", api.ErrBadRequest)
 		}
 	default:
 		return api.LedgerProof{}, fmt.Errorf("%w: the format of a proof must be %s, %s or %s, not %.40q",
-			api.ErrBadRequest, formatOwn, formatTlog, formatSigstore, format)
+			api.ErrBadRequest, formatOwn, FormatTlog, formatSigstore, format)
 	}
 	proved, err := provedIn([]byte(p.Proof))
 	if err != nil {

@@ -3,7 +3,6 @@ package views
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"github.com/opencontainers/go-digest"
 
@@ -38,12 +37,12 @@ func (p *Prover) ProveSignatures(ctx context.Context, text string) (api.LedgerPr
 	if p.deps.Puller.IsThirdParty(text) {
 		return p.proveThirdParty(ctx, text)
 	}
-	proof, err := p.deps.Reader.ProveRelease(ctx, text)
+	proof, err := p.deps.Reader.ProveRelease(ctx, text) // it fails if a proof would hide a revocation
 	if err != nil {
 		return proof, err
 	}
 	at := store.EntryAt{Author: ledger.AuthorID(proof.Author), Index: proof.Entry}
-	e, revoked, err := p.deps.Catalog.EntryAt(at)
+	e, _, err := p.deps.Catalog.EntryAt(at)
 	if err != nil {
 		return proof, err
 	}
@@ -51,23 +50,7 @@ func (p *Prover) ProveSignatures(ctx context.Context, text string) (api.LedgerPr
 	if err != nil {
 		return proof, err
 	}
-	proof, err = p.addSignatures(ctx, proof, signs.Repository, signs.Digest, &at)
-	if err == nil && revoked != "" && showsAsValid(proof, at) { // the author's state does not have every revocation
-		return api.LedgerProof{}, fmt.Errorf("%w: %s", ledger.ErrRevoked, revoked)
-	}
-	return proof, err
-}
-
-// showsAsValid reports whether a reader of proof would take the entry at for unrevoked.
-func showsAsValid(proof api.LedgerProof, at store.EntryAt) bool {
-	signed, err := ledger.DecodeSigned([]byte(proof.Proof))
-	if err != nil {
-		return false
-	}
-	all, _ := signed.Verify() // none after an error
-	return slices.ContainsFunc(all, func(s ledger.Signature) bool {
-		return s.Entry.Author == at.Author && s.Entry.Index == at.Index && s.Revoked == ""
-	})
+	return p.addSignatures(ctx, proof, signs.Repository, signs.Digest, &at)
 }
 
 func (p *Prover) proveThirdParty(ctx context.Context, text string) (api.LedgerProof, error) {

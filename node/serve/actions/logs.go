@@ -43,7 +43,13 @@ func (l *Logs) ExportLog(ctx context.Context, name, dir string) (api.ExportedLog
 	return l.deps.Node.ExportLog(ctx, l.deps.Reader, name, dir)
 }
 
-// ProveRelease returns a proof that the release named by target is in its author's log, with its timestamps.
+// ProveInclusion returns a proof that the release named by target is in its author's log, for the format tlog.
+func (l *Logs) ProveInclusion(ctx context.Context, target string) (api.LedgerProof, error) {
+	l.deps.Syncer.RequireImage(ctx, target)
+	return l.deps.Reader.ProveInclusion(ctx, target)
+}
+
+// ProveRelease returns a proof of the release named by target and of whether it is revoked, with its timestamps.
 func (l *Logs) ProveRelease(ctx context.Context, target string) (api.LedgerProof, error) {
 	l.deps.Syncer.RequireImage(ctx, target)
 	return l.withDatesAndManifests(ctx, target, l.deps.Reader.ProveRelease)

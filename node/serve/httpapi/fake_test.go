@@ -108,6 +108,10 @@ func (f *fake) LogEntry(ctx context.Context, a string, i uint64) (api.LogEntry, 
 	return f.entry(ctx, a, i)
 }
 
+func (f *fake) ProveInclusion(ctx context.Context, t string) (api.LedgerProof, error) {
+	return f.prove(ctx, t)
+}
+
 func (f *fake) ProveRelease(ctx context.Context, t string) (api.LedgerProof, error) {
 	return f.prove(ctx, t)
 }

@@ -45,6 +45,7 @@ func (m *Mux) Tiles(logs tiles.Source) {
 type logService interface {
 	Log(context.Context, api.LogRequest) (api.Log, error)
 	LogEntry(ctx context.Context, author string, index uint64) (api.LogEntry, error)
+	ProveInclusion(ctx context.Context, target string) (api.LedgerProof, error)
 	ProveRelease(ctx context.Context, target string) (api.LedgerProof, error)
 	ProveSignatures(ctx context.Context, target string) (api.LedgerProof, error)
 	ExportLog(ctx context.Context, author, dir string) (api.ExportedLog, error)
@@ -58,8 +59,11 @@ func (m *Mux) Logs(logs logService) {
 	})
 	handle(m, api.RouteProve, func(ctx context.Context, p api.ProveParams) (api.LedgerProof, error) {
 		prove := logs.ProveRelease
-		if p.Signatures {
+		switch {
+		case p.Signatures:
 			prove = logs.ProveSignatures
+		case p.Format == authorlog.FormatTlog:
+			prove = logs.ProveInclusion
 		}
 		proof, err := prove(ctx, p.Ref)
 		if err != nil {

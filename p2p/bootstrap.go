@@ -54,6 +54,7 @@ func (h *Host) bootstrap(ctx context.Context) error {
 		case c.isIsolated():
 			wait = h.dialCandidates(ctx, c, h.candidates(outsidePeers), history)
 		}
+		h.firstDials.triedKnown.Store(true)
 		timer := time.NewTimer(wait)
 		select {
 		case <-ctx.Done():

@@ -107,6 +107,7 @@ func (h *Host) joinLoop(ctx context.Context) error {
 		if c := h.census(); h.needsJoin(c) && c.hasTurn(b.attempts) {
 			round = h.dialJoinAddrs(ctx)
 		}
+		h.firstDials.triedJoinAddrs.Store(true)
 		b = round.nextBackoff(b, time.Since(started))
 		timer := time.NewTimer(time.Until(b.next))
 		select {

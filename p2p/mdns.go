@@ -170,6 +170,8 @@ func (n *neighbours) connect(ctx context.Context, info peer.AddrInfo) error {
 	if n.host.isConnectedAt(ctx, info) {
 		return nil
 	}
+	end := n.host.firstDials.beginDiscovered()
+	defer end()
 	if n.host.ID() > info.ID {
 		if !retry.Sleep(ctx, tieBreakDelay) {
 			return ctx.Err()

@@ -82,13 +82,22 @@ func (h *Host) findMembers(ctx context.Context) error {
 		census: h.census, outages: h.rejoin.outages.Load, seeksStrangers: h.seeksStrangers(),
 		knowsPeers: h.knowsPeers, lost: h.presence.lost.wait, isSelfOrConnected: h.isSelfOrConnected,
 		state: &h.search, needsServer: h.needsServer, searched: h.meetings.checkSoon,
-		dial: func(ctx context.Context, a ma.Multiaddr) error { return h.dialMember(ctx, a, ByBitTorrent) },
+		dial: h.dialFound,
 	}
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return s.run(ctx) })
 	g.Go(func() error { return s.announce(ctx) })
 	g.Go(func() error { return h.seekPeersAfterMoves(ctx) })
 	return g.Wait()
+}
+
+// dialFound connects to an address from the BitTorrent DHT.
+func (h *Host) dialFound(ctx context.Context, a ma.Multiaddr) error {
+	if !h.search.hasEnded() {
+		end := h.firstDials.beginDiscovered()
+		defer end()
+	}
+	return h.dialMember(ctx, a, ByBitTorrent)
 }
 
 // A lookupBackoff is the exponential backoff between searches for this network's nodes in the BitTorrent DHT.

@@ -93,7 +93,7 @@ func runSearch(ctx context.Context, g *global, o searchOptions, words []string) 
 			return fmt.Errorf("searching: %w", err)
 		}
 		if len(page.Results) == 0 {
-			err = noResultsHint(ctx, g, c, req, page.Total)
+			err = noResultsHint(ctx, g, c, req, page)
 		} else {
 			noteMoreResults(g.ui, req, page)
 			err = g.noteNoPeers(ctx, c)
@@ -142,17 +142,17 @@ func noteMoreResults(u *ui, req api.SearchRequest, page api.SearchPage) {
 }
 
 // noResultsHint explains an empty search result. It prints the number of known images, similar names, and how to find
-// more peers. total is the number of matches before --offset was applied.
-func noResultsHint(ctx context.Context, g *global, c *api.Client, req api.SearchRequest, total int) error {
-	if total > 0 {
-		g.ui.note("%s found, but --offset %d skips all of them", countPhrase(total, "image"), req.Offset)
+// more peers.
+func noResultsHint(ctx context.Context, g *global, c *api.Client, req api.SearchRequest, page api.SearchPage) error {
+	if page.Total > 0 {
+		g.ui.note("%s found, but --offset %d skips all of them", countPhrase(page.Total, "image"), req.Offset)
 		return nil
 	}
 	s, err := c.BriefStatus(ctx)
 	if err != nil {
 		return fmt.Errorf("searching: %w", err)
 	}
-	g.ui.note("%s", noMatchMessage(req, s))
+	g.ui.note("%s", noMatchMessage(req, s, page.CatchingUp))
 	if !req.Cached {
 		withCached := req
 		withCached.Cached, withCached.Remote, withCached.Limit = true, false, 1
@@ -181,7 +181,10 @@ func noResultsHint(ctx context.Context, g *global, c *api.Client, req api.Search
 }
 
 // noMatchMessage says what a search without results looked for, and where.
-func noMatchMessage(req api.SearchRequest, s api.Status) string {
+func noMatchMessage(req api.SearchRequest, s api.Status, isCatchingUp bool) string {
+	if isCatchingUp {
+		return fmt.Sprintf("no results yet: this node is still catching up with the network %s; search again in a moment", s.Network)
+	}
 	terms := strings.Fields(req.Query)
 	if req.Author != "" {
 		terms = append(terms, "author:"+req.Author)

@@ -160,3 +160,13 @@ func TestSearchRowsFitTheTerminal(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptySearchSaysThatNodeIsCatchingUp(t *testing.T) {
+	t.Parallel()
+	for isCatchingUp, want := range map[bool]string{false: "nothing matches", true: "no results yet: this node is still catching up"} {
+		got := noMatchMessage(api.SearchRequest{Query: "app"}, api.Status{Network: "public"}, isCatchingUp)
+		if !strings.HasPrefix(got, want) {
+			t.Errorf("catching up %t: got %q, want %q", isCatchingUp, got, want)
+		}
+	}
+}

@@ -16,7 +16,8 @@ var (
 	// `17.6` in a repository without the tag `17`. With `remote=true`, a node that has left logs out also sends the
 	// query to up to three index nodes, and adds their verified results within two seconds. With `cached=true`, the
 	// images that this node has pulled from other registries come first. With `site=true` too, members of the site see
-	// the query, and add the images that only they have.
+	// the query, and add the images that only they have. If nothing matches on a node that has just started, it waits up
+	// to five seconds for the logs of its first peer.
 	RouteSearch = newRoute[SearchRequest, SearchPage]("GET /api/v1/search")
 	// RouteShow describes one published, shared or cached image: its files and who has it. With `look=true`, the node
 	// queries its peers for an unknown image, such as one from a pasted link.

@@ -43,6 +43,8 @@ type SearchPage struct {
 	Remote *RemoteSearch `json:"remote,omitempty"`
 	// Indexing is set while this node's search index catches up with its logs. Results may be missing until then.
 	Indexing *LogLag `json:"indexing,omitempty"`
+	// CatchingUp is set if nothing matches, but this node has yet to get the logs of its first peer. Search again later.
+	CatchingUp bool `json:"catching_up,omitempty"`
 }
 
 // RemoteSearch says whether index nodes searched the logs that this node has left out.

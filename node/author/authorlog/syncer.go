@@ -55,6 +55,7 @@ type Syncer struct {
 	compares  *fairQueue   // jobs that reconcile all logs with a peer
 	delayed   atomic.Int64 // number of log fetches that wait for a retry
 	compared  comparedHeads
+	firstSync *firstSync
 	refreshes *lru.LRU[ledger.AuthorID, refreshState]
 	watchers  progressWatchers
 	indexLock transfers.KeyedMutex // one lock per author, held while downloaded entries are indexed
@@ -93,6 +94,7 @@ func NewSyncer(deps SyncerDeps, log *slog.Logger) *Syncer {
 		catchUps:  newFairQueue(catchUpsPerPeer, catchUpWorkers/2, maxQueuedPeers),
 		compares:  newFairQueue(comparesPerPeer, 1, maxQueuedPeers),
 		compared:  newComparedHeads(),
+		firstSync: newFirstSync(),
 		refreshes: lru.New[ledger.AuthorID, refreshState](maxRefreshStates),
 
 		required:           lru.New[ledger.AuthorID, time.Time](maxRefreshStates),

@@ -56,6 +56,7 @@ type syncJob struct {
 // first but before gossip with the peer started.
 func (syncer *Syncer) OnConnect(p peer.ID) {
 	syncer.listings.Delete(p)
+	syncer.firstSync.onConnect(p)
 	syncer.enqueue(syncJob{from: p})
 	syncer.enqueueAfter(syncJob{from: p}, recompareDelay)
 }

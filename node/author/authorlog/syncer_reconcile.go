@@ -67,7 +67,10 @@ func (syncer *Syncer) HandleReconcile(_ context.Context, from peer.ID, req []byt
 func (syncer *Syncer) compare(ctx context.Context, from peer.ID) error {
 	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
 	defer cancel()
-	if err := syncer.compareHeads(ctx, from); err != nil {
+	end := syncer.firstSync.begin(from)
+	err := syncer.compareHeads(ctx, from)
+	end(err)
+	if err != nil {
 		return err
 	}
 	fresh, old, err := syncer.deps.Forks.SyncEvidence(ctx, from)

@@ -76,19 +76,34 @@ type (
 type Service struct {
 	cfg  Config
 	deps Deps
+	wait peerWait
 }
 
 // New returns a Service.
-func New(cfg Config, deps Deps) Service { return Service{cfg, deps} }
-
-// Search returns the results and the total of [Service.SearchPage].
-func (x Service) Search(ctx context.Context, req api.SearchRequest) ([]api.Found, int, error) {
-	page, err := x.SearchPage(ctx, req)
-	return page.Results, page.Total, err
+func New(cfg Config, deps Deps) Service {
+	return Service{cfg, deps, newPeerWait(deps.Seeker.IsDialling, deps.Syncer.FirstSync)}
 }
 
-// SearchPage returns a page of matching images. It uses the network only if req.Remote or req.Site is set.
+// SearchPage returns a page of matching images. It sends the query to others only if req.Remote or req.Site is set. If
+// nothing matches on a node that has just started, it waits a few seconds for the logs of the first peer.
 func (x Service) SearchPage(ctx context.Context, req api.SearchRequest) (api.SearchPage, error) {
+	state := x.wait.state() // before the search, which may miss what arrives meanwhile
+	page, err := x.searchNow(ctx, req)
+	isCatchingUp := state == authorlog.SyncRunning || state == authorlog.SyncFailed
+	if err != nil || page.Total > 0 || req.Local || !isCatchingUp {
+		return page, err
+	}
+	hasWaited := x.wait.await(ctx)
+	isDone := x.wait.state() == authorlog.SyncDone
+	if isDone || hasWaited { // an unfinished comparison may have brought some logs
+		page, err = x.searchNow(ctx, req)
+	}
+	page.CatchingUp = !isDone && page.Total == 0
+	return page, err
+}
+
+// searchNow is SearchPage without the wait.
+func (x Service) searchNow(ctx context.Context, req api.SearchRequest) (api.SearchPage, error) {
 	q, err := x.query(ctx, req)
 	if err != nil {
 		return api.SearchPage{}, err

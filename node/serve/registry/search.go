@@ -17,7 +17,7 @@ import (
 
 // Searcher searches the image catalogue for docker search.
 type Searcher interface {
-	Search(ctx context.Context, req api.SearchRequest) ([]api.Found, int, error)
+	SearchPage(ctx context.Context, req api.SearchRequest) (api.SearchPage, error)
 }
 
 // Bounds of a search.
@@ -84,10 +84,10 @@ func (s *search) search(w http.ResponseWriter, req *http.Request) {
 		writeSearchResponse(w, http.StatusBadRequest, map[string]string{"error": "the term is too long"})
 		return
 	}
-	found, _, err := s.x.Search(req.Context(), api.SearchRequest{Query: term, Limit: maxResults, Group: true})
+	page, err := s.x.SearchPage(req.Context(), api.SearchRequest{Query: term, Limit: maxResults, Group: true})
 	switch {
 	case errors.Is(err, api.ErrNoAlias), errors.Is(err, api.ErrNotFound):
-		found = nil
+		page.Results = nil
 	case errors.Is(err, api.ErrBadRequest):
 		writeSearchResponse(w, http.StatusBadRequest, map[string]string{"error": sanitizeLine(err.Error())})
 		return
@@ -95,8 +95,11 @@ func (s *search) search(w http.ResponseWriter, req *http.Request) {
 		s.log.Error("search failed", "err", err)
 		writeSearchResponse(w, http.StatusInternalServerError, map[string]string{"error": "the node could not answer; its log says why"})
 		return
+	case page.CatchingUp: // an empty list has no place for that warning
+		writeSearchResponse(w, http.StatusServiceUnavailable, map[string]string{"error": "the node is still catching up with the network; search again in a moment"})
+		return
 	}
-	results := s.repositories(req.Context(), found, n)
+	results := s.repositories(req.Context(), page.Results, n)
 	writeSearchResponse(w, http.StatusOK, map[string]any{"query": sanitizeLine(term), "num_results": len(results), "results": results})
 }
 

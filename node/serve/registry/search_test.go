@@ -23,11 +23,23 @@ type fakeCatalogue struct {
 	found []api.Found
 	err   error
 	asked api.SearchRequest
+
+	catchingUp bool
 }
 
-func (f *fakeCatalogue) Search(_ context.Context, req api.SearchRequest) ([]api.Found, int, error) {
+func (f *fakeCatalogue) SearchPage(_ context.Context, req api.SearchRequest) (api.SearchPage, error) {
 	f.asked = req
-	return f.found, len(f.found), f.err
+	return api.SearchPage{Results: f.found, Total: len(f.found), CatchingUp: f.catchingUp}, f.err
+}
+
+func TestSearchWhileCatchingUp(t *testing.T) {
+	t.Parallel()
+	w := httptest.NewRecorder()
+	h := SearchHandler(&fakeCatalogue{catchingUp: true}, nil, slog.New(slog.DiscardHandler))
+	h.ServeHTTP(w, httptest.NewRequest("GET", "/v1/search?q=app", nil))
+	if w.Code != 503 || !strings.Contains(w.Body.String(), "still catching up") {
+		t.Errorf("got %d %s, want 503 and the reason", w.Code, w.Body)
+	}
 }
 
 type searchAnswer struct {

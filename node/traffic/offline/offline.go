@@ -28,6 +28,7 @@ func (Network) ID() peer.ID                               { return "" }
 func (Network) Connected() []peer.ID                      { return nil }
 func (Network) PeerInfos() []peers.PeerInfo               { return nil }
 func (Network) Holders([]byte, int) []string              { return nil }
+func (Network) IsDialling() bool                          { return false }
 func (Network) IsNear(peer.ID) bool                       { return false }
 func (Network) IsNamed(peer.ID) bool                      { return false }
 func (Network) Card(peer.ID) []byte                       { return nil }

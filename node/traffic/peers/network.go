@@ -38,6 +38,8 @@ type Network interface {
 type Seeker interface {
 	// SeekPeers makes a node without an outside peer search for the network again. It does not block.
 	SeekPeers()
+	// IsDialling reports whether the node is dialling peers in order to join the network. Retries do not count.
+	IsDialling() bool
 	// Call connects to a node behind NAT without a relay. It tries until ctx is done, and meanwhile calls report with the
 	// reason why it has not succeeded yet.
 	Call(ctx context.Context, id peer.ID, report func(error)) error

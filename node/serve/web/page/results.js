@@ -7,7 +7,7 @@ import {count, short} from "./words.js";
 /**
  * @typedef {{ref: string, author: string, other_tags?: number, via?: string[]}} Found
  * @typedef {{state: string, asked?: number, answered?: string[], more?: boolean}} RemoteSearch
- * @typedef {{total: number, results: Found[], remote?: RemoteSearch, indexing?: object}} SearchPage
+ * @typedef {{total: number, results: Found[], remote?: RemoteSearch, indexing?: object, catching_up?: boolean}} SearchPage
  *
  * @typedef {object} ResultsView
  * @property {HTMLElement} rows
@@ -52,7 +52,8 @@ export async function listResults(request, view, signal) {
     }
     view.rows.hidden = !listed.size;
     write(view.total, count(page.total, "result"));
-    write(view.coverage, [page.indexing && indexingText, page.remote && coverageText(page.remote)].filter(Boolean).join(" "));
+    const caveats = [page.catching_up && catchingUpText, page.indexing && indexingText, page.remote && coverageText(page.remote)];
+    write(view.coverage, caveats.filter(Boolean).join(" "));
     view.more.replaceChildren();
 
     const end = offset + page.results.length;
@@ -91,6 +92,7 @@ function afterPause(task) {
   setTimeout(skipPause, typingPause);
 }
 
+const catchingUpText = "This node is still catching up with the network. Search again in a moment.";
 const indexingText = "The search index is not complete yet, so results may be missing.";
 
 /** @param {RemoteSearch} remote */

@@ -22,7 +22,8 @@ func TestSiteNeighboursInOutage(t *testing.T) {
 		} {
 			undo := outage()
 			site[0].Skopeo().Pull(app.Name).WantImage(app).WantWithin(5 * time.Second)
-			site[i+1].Skopeo().Pull(app.ByDigest()).WantImage(app).WantWithin(5 * time.Second)
+			// A neighbour's word counts only once the registry has had five seconds to answer.
+			site[i+1].Skopeo().Pull(app.ByDigest()).WantImage(app).WantWithin(6 * time.Second)
 			undo()
 		}
 	})

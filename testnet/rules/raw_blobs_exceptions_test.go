@@ -59,6 +59,7 @@ var rawBlobExceptions = []exception{
 	{"node/release/patchcache", `^IsPatchable:`, "tests a blob"},
 	{"node/release/patchcache", `^Prepare:`, "reads a base that its caller has checked, for a layer with a known digest"},
 	{"node/cache/pulled", `^(readDocument|ListedBy):`, "list an image's blobs"},
+	{"node/cache/mirror", `^isListedReferrer:`, "reads a manifest's subject, to look up that image's referrers"},
 	{"node/cache/mirror", `^holdIfReleased:`, "lists an image's blobs"},
 	{"node/cache/mirror", `^(claimPartial|job|probeRegistry):`, "write downloads"},
 	{"node/traffic/transfers/prefill.go", `.`, "claims the partial file for a release first"},

@@ -21,6 +21,9 @@ func TestFullNodePassesLargeSharedLayerOn(t *testing.T) {
 			t.Fatal(err)
 		}
 		m.AwaitLog(site[0])
+		if _, err := m.API().Trust(t.Context(), api.TrustRequest{Name: "alice", Keys: []string{site[0].Author()}}); err != nil {
+			t.Fatal(err)
+		}
 		w.Registry.Fail(503)
 		m.Pull(app.ByDigest()).WantImage(app)
 		m.Containerd().InRanges(3).Pull(app.ByDigest()).WantImage(app)

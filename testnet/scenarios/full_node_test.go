@@ -114,6 +114,9 @@ func TestFullNodeAsksSeedersInOutage(t *testing.T) {
 		release := site[0].Publish("app:1", 3<<20)
 		m.Pull(release.Name).WantImage(release)
 		app := w.Registry.Tag("org/app:1", release)
+		if p := m.Containerd().Resolve(app.Name); p.Err != nil { // shows that the repository has the image
+			t.Fatal(p)
+		}
 		w.Registry.Fail(503)
 		m.Pull(app.ByDigest()).WantImage(app)
 	})

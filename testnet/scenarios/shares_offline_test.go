@@ -18,8 +18,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
-// A shared image can be pulled by digest entirely from peers while the registry is down, even if only one platform of
-// its index is shared.
+// An image that a trusted author shares can be pulled by digest entirely from peers while the registry is down, even if
+// only one platform of its index is shared.
 func TestPullSharedWhileAway(t *testing.T) {
 	t.Parallel()
 	for _, away := range []struct {
@@ -46,6 +46,7 @@ func TestPullSharedWhileAway(t *testing.T) {
 				a, b, name := net.Node(0), net.Node(1), o.Host+"/org/app"
 				fixture.Share(t, a, api.ShareRequest{Name: name + ":1.0"})
 				fixture.AwaitLogApplied(t, b, a)
+				fixture.TrustAuthor(t, b, a, "alice")
 				away.make(o)
 
 				p, pinned := fixture.NewPuller(t, b), name+"@"+l.Root.Digest.String()
@@ -137,6 +138,7 @@ func TestSharerWhoLies(t *testing.T) {
 			fixture.Share(t, n, api.ShareRequest{Name: name + ":1.0"})
 			fixture.AwaitLogApplied(t, reader, n)
 		}
+		fixture.SetAlias(t, reader, honest, "alice")
 		for d, size := range l.Blobs {
 			if size > 100_000 {
 				spoil(t, liar, d)

@@ -263,7 +263,8 @@ func TestShareIsNoSignature(t *testing.T) {
 	})
 }
 
-// A client can pull a shared image while its registry is down. Pulling does not make the node seed the image.
+// A client can pull a shared image while its registry is down, once the user has named the sharer. Pulling does not
+// make the node seed the image.
 func TestPullShared(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		o := fixture.NewOrigin(t)
@@ -275,6 +276,10 @@ func TestPullShared(t *testing.T) {
 		fixture.AwaitLogApplied(t, b, a)
 		o.Server.Close()
 		p := fixture.NewPuller(t, b)
+		if _, err := p.Try(name + "@" + l.Root.Digest.String()); !errors.Is(err, api.ErrUpstream) {
+			t.Errorf("a pull on a stranger's word gives %v, want the outage", err)
+		}
+		fixture.SetAlias(t, b, a, "alice")
 		if got := p.Pull(name + "@" + l.Root.Digest.String()); got.Root.Digest != l.Root.Digest {
 			t.Errorf("pulled %+v", got)
 		}

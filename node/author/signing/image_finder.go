@@ -2,7 +2,6 @@ package signing
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -25,7 +24,7 @@ type Sources struct {
 
 // Registries looks up images in upstream registries.
 type Registries interface {
-	// DigestToSign asks the registry to resolve ref's tag, or to confirm that ref's digest exists.
+	// DigestToSign asks the registry to resolve ref's tag, or checks that ref's repository has its digest.
 	DigestToSign(ctx context.Context, ref upstream.Ref) (digest.Digest, error)
 	// NamesOf are the names, HOST/REPO, by which an image was pulled.
 	NamesOf(d digest.Digest) ([]string, error)
@@ -99,19 +98,16 @@ func (i imageFinder) find(ctx context.Context, text string) (signTarget, error) 
 	return img, err
 }
 
-// upstreamImage resolves name in its upstream registry. A reference with a digest also succeeds while the registry is
-// unreachable, but not if the registry reports that the image does not exist.
+// upstreamImage resolves name in its upstream registry. A reference with a digest succeeds only if its repository is
+// known to have that image.
 func upstreamImage(ctx context.Context, name string, r Registries) (signTarget, error) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil {
 		return signTarget{}, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
 	d, err := r.DigestToSign(ctx, ref)
-	if err != nil && (ref.Digest == "" || ctx.Err() != nil || errors.Is(err, api.ErrNotFound)) {
+	if err != nil {
 		return signTarget{}, fmt.Errorf("asking for %s: %w", ref, err)
-	}
-	if ref.Digest != "" {
-		d = ref.Digest
 	}
 	root, repo, _ := strings.Cut(ref.Repository(), "/")
 	return signTarget{root: root, name: repo, digest: d}, nil
@@ -176,10 +172,14 @@ func (i imageFinder) findByDigest(ctx context.Context, d digest.Digest) (signTar
 	}
 	var all []signTarget
 	for _, name := range pulled {
-		if ref, err := upstream.ParseRef(name); err == nil {
-			root, repo, _ := strings.Cut(ref.Repository(), "/")
-			all = append(all, signTarget{root: root, name: repo, digest: d})
+		img, err := upstreamImage(ctx, name+"@"+d.String(), i.sources.Registries)
+		if api.IsNotFound(err) {
+			continue // a pull under a name does not show that the repository has the image
 		}
+		if err != nil {
+			return signTarget{}, err
+		}
+		all = append(all, img)
 	}
 	if i.sources.Local != nil {
 		names, err := i.sources.Local.NamesOf(d)

@@ -162,6 +162,18 @@ func (c *Client) Check(
 	return d, trace.Sent(), err
 }
 
+// checkManifest returns nil if ref's repository offers the manifest or index to who. It downloads it only if the answer
+// to a HEAD request is inconclusive.
+func (c *Client) checkManifest(ctx context.Context, who access.Requester, ref upstream.Ref) error {
+	return c.retryLimited(ctx, who, func() error {
+		_, err := c.ask(ctx, c.identities(who, ref), ref, func(ctx context.Context, r access.Registry) error {
+			_, err := r.CheckManifest(ctx, ref)
+			return err
+		})
+		return err
+	})
+}
+
 // HasOrigin reports whether the node knows where blob d came from.
 func (c *Client) HasOrigin(d digest.Digest) bool { return c.deps.Origins.Of(d) != nil }
 

@@ -35,6 +35,11 @@
 //   - An early start runs a container before its layers are downloaded. Package lazypull mounts those layers.
 //   - The partial file holds the bytes of a blob while it is being downloaded.
 //
+// # Digests and repositories
+//
+// A manifest may be stored for another repository, or come from a peer that knows only its digest. So
+// [Puller.CheckRepository] decides whether it may be used under a repository's name (puller_repository.go).
+//
 // # Signatures in an outage
 //
 // To verify an image, cosign lists its referrers and asks for tags that may not exist. So for each image, the node

@@ -46,7 +46,7 @@ func (p *Puller) isUnreachable(ref upstream.Ref) bool { return p.deps.Tags.IsUnr
 
 // fetchDocumentHedged requests a manifest or index from the registry. If the registry is slow or fails, it also
 // queries the seeders of public images that contain it. The first success wins, which is safe because the digest is
-// verified.
+// verified. It does not show that the repository has the document: see [Puller.CheckRepository].
 func (p *Puller) fetchDocumentHedged(
 	ctx context.Context, who access.Requester, ref upstream.Ref,
 ) (fetchedDocument, error) {
@@ -83,6 +83,10 @@ func (p *Puller) fetchDocumentHedged(
 				}
 				return a.fetchedDocument, nil
 			case !a.byHolders:
+				isFinal := !p.isInRepository(ctx, ref) && p.deps.Tags.IsDecision(ctx, ref, a.err)
+				if isFinal {
+					return fetchedDocument{}, a.err
+				}
 				refused = a.err
 			}
 		case <-soon.C:

@@ -33,7 +33,7 @@ func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest,
 	}
 	root, err := p.deps.Tags.ResolveUpstream(ctx, access.As(access.Local), ref)
 	if err == nil {
-		return root.Digest, p.deps.Pulled.Add(ref.Name(), root)
+		return root.Digest, p.addResolved(ref, transfers.Pulled{Root: root})
 	}
 	last, known := p.CachedTag(ref)
 	if known && errors.Is(err, api.ErrUpstream) {
@@ -43,10 +43,16 @@ func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest,
 }
 
 // DigestToSign resolves ref to its current digest, and never falls back to a stale result. Unlike [Puller.DigestOf], it
-// prefers the registry's own answer to that of a mirror, which may lag.
+// prefers the registry's own answer to that of a mirror, which may lag. If ref has a digest, it only checks that the
+// repository has it.
 func (p *Puller) DigestToSign(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
+	if ref.Digest != "" {
+		ctx, cancel := context.WithTimeoutCause(ctx, digestLookupTimeout, errNoAnswer)
+		defer cancel()
+		return ref.Digest, p.CheckRepository(ctx, access.As(access.Local), ref)
+	}
 	d, err := p.DigestOf(ctx, ref)
-	if err != nil || ref.Digest != "" {
+	if err != nil {
 		return d, err
 	}
 	current, err := p.deps.Tags.DigestBehindMirror(ctx, ref, d)
@@ -76,7 +82,7 @@ func (p *Puller) ResolveTag(ctx context.Context, ref upstream.Ref, patience time
 	if err != nil {
 		return got, wrapTimeout(ctx, err)
 	}
-	return got, p.deps.Pulled.Add(ref.Name(), got.Root)
+	return got, p.addResolved(ref, got)
 }
 
 // wrapTimeout replaces a non-nil err with the cause of ctx if ctx has ended.

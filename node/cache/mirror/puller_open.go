@@ -80,6 +80,9 @@ func (p *Puller) openDocument(
 		}
 		who = p.approveStored(ctx, who, ref, access.ReadManifest)
 	}
+	if err := p.CheckRepository(ctx, who, ref); err != nil { // containerd also asks for a manifest as a blob
+		return nil, err
+	}
 	if err := p.deps.Pulled.Add(ref.Name(), want); err != nil {
 		return nil, err
 	}

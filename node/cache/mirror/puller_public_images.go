@@ -62,6 +62,10 @@ func (p *Puller) PublicImages(wanted func(repository string) bool) (all []Public
 		}
 		return tx.Err()
 	})
+	all = slices.DeleteFunc(all, func(img PublicImage) bool {
+		ref, _ := upstream.ParseRef(img.Name) // parsed above
+		return !p.isInRepository(context.Background(), access.WithDigest(ref, img.Root.Digest))
+	})
 	slices.SortFunc(all, func(a, b PublicImage) int {
 		return cmp.Or(b.Checked.Compare(a.Checked), cmp.Compare(a.Repository, b.Repository), cmp.Compare(a.Tag, b.Tag))
 	})

@@ -70,7 +70,7 @@ func (p *Puller) pullUpstream(
 	if !got.Stale.IsZero() {
 		p.upstreamStats.stale.Add(1)
 	}
-	if err := p.deps.Pulled.Add(ref.Name(), got.Root); err != nil {
+	if err := p.addResolved(ref, got); err != nil {
 		return transfers.Pulled{}, err
 	}
 	if req.Peek {
@@ -86,6 +86,9 @@ func (p *Puller) pullByDigest(ctx context.Context, who access.Requester, ref ups
 	}
 	root, err := p.Document(ctx, who, ref)
 	if err != nil {
+		return transfers.Pulled{}, err
+	}
+	if err := p.CheckRepository(ctx, who, ref); err != nil {
 		return transfers.Pulled{}, err
 	}
 	return transfers.Pulled{Root: root}, p.deps.Pulled.Add(ref.Name(), root)

@@ -34,7 +34,34 @@ func (g *Index) Images() (all []Image, err error) {
 
 // LacksPlatforms returns [TagRecord.LacksPlatforms] for the image root of repository name.
 func (g *Index) LacksPlatforms(name string, root digest.Digest) bool {
-	var rec TagRecord
+	return g.imageRecord(name, root).LacksPlatforms
+}
+
+// SetLacksPlatforms sets [TagRecord.LacksPlatforms] for the image root of repository name, if that has a record.
+func (g *Index) SetLacksPlatforms(name string, root digest.Digest, lacks bool) error {
+	if g.LacksPlatforms(name, root) == lacks {
+		return nil
+	}
+	return g.deps.Store.Upstream().Update(changeImage(name, root, func(rec *TagRecord) { rec.LacksPlatforms = lacks }))
+}
+
+// IsConfirmed returns [TagRecord.Confirmed] for the image root of repository name.
+func (g *Index) IsConfirmed(name string, root digest.Digest) bool {
+	return g.imageRecord(name, root).Confirmed
+}
+
+// Confirm sets [TagRecord.Confirmed] for the image root of repository name, if that has a record. Like the record
+// itself, it does not wait for the disk.
+func (g *Index) Confirm(name string, root digest.Digest) error {
+	if g.IsConfirmed(name, root) {
+		return nil
+	}
+	confirm := changeImage(name, root, func(rec *TagRecord) { rec.Confirmed = true })
+	return kv.UpdateUnsynced(g.deps.Store.Upstream(), confirm)
+}
+
+// imageRecord returns the record of the image root of repository name. It is zero if there is no valid one.
+func (g *Index) imageRecord(name string, root digest.Digest) (rec TagRecord) {
 	err := g.deps.Store.Upstream().View(func(tx kv.Txn) error {
 		b, err := tx.Get(ImageKey + name + "@" + root.String())
 		if err == nil {
@@ -42,13 +69,16 @@ func (g *Index) LacksPlatforms(name string, root digest.Digest) bool {
 		}
 		return err
 	})
-	return err == nil && rec.LacksPlatforms
+	if err != nil {
+		return TagRecord{}
+	}
+	return rec
 }
 
-// SetLacksPlatforms sets [TagRecord.LacksPlatforms] for the image root of repository name, if that has a record.
-func (g *Index) SetLacksPlatforms(name string, root digest.Digest, lacks bool) error {
+// changeImage returns a transaction that applies change to the record of an image, if there is one.
+func changeImage(name string, root digest.Digest, change func(*TagRecord)) func(kv.Txn) error {
 	key := ImageKey + name + "@" + root.String()
-	return g.deps.Store.Upstream().Update(func(tx kv.Txn) error {
+	return func(tx kv.Txn) error {
 		b, err := tx.Get(key)
 		if errors.Is(err, kv.ErrNotFound) {
 			return nil
@@ -57,10 +87,10 @@ func (g *Index) SetLacksPlatforms(name string, root digest.Digest, lacks bool) e
 			return err
 		}
 		rec, err := DecodeTagRecord(b)
-		if err != nil || rec.LacksPlatforms == lacks {
+		if err != nil {
 			return err
 		}
-		rec.LacksPlatforms = lacks
+		change(&rec)
 		return tx.Set(key, peers.Encode(rec))
-	})
+	}
 }

@@ -42,6 +42,9 @@ type TagRecord struct {
 	Unverified bool `json:"unverified,omitempty"`
 	// LacksPlatforms is only for the record of an image. It means that the manifests of other platforms are still wanted.
 	LacksPlatforms bool `json:"postponed,omitempty"`
+	// Confirmed is only for the record of an image. It means that the registry, a member or a stick has said that the
+	// repository has the image. It is left out if the origins of the manifest show that.
+	Confirmed bool `json:"confirmed,omitempty"`
 	// By lists the trusted authors who supplied the record, if it is not from the registry. Such records are never
 	// stored, because the authors may revoke their statements.
 	By []string `json:"-"`

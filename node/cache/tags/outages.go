@@ -2,6 +2,7 @@ package tags
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/dockchains/dockchain/node/traffic/access"
@@ -43,6 +44,20 @@ func IsDenial(err error) bool { return outcomeOf(err) == refused }
 // RecordSilence records that a request for ref has got no response.
 func (ts *Resolver) RecordSilence(who access.Requester, ref upstream.Ref, sentAt time.Time, err error) {
 	ts.recordFailure(who, ref, noResponse, sentAt, err)
+}
+
+// RecordAnswer updates the state of ref's registry with err, the result of a request that was sent at sentAt. It reports
+// whether err is part of an outage, and may send requests to find that out.
+func (ts *Resolver) RecordAnswer(
+	ctx context.Context, who access.Requester, ref upstream.Ref, sentAt time.Time, err error,
+) (isOutage bool) {
+	if errors.Is(err, ErrRegistrySilent) {
+		ts.recordFailure(who, ref, silent, sentAt, ErrRegistrySilent)
+		return true
+	}
+	r := ts.classify(ctx, ref, err)
+	ts.recordHealth(who, ref, sentAt, r)
+	return r.outcome.isOutage()
 }
 
 // Patience returns how long a request with an old answer waits for ref's registry.

@@ -77,6 +77,8 @@ type Outlook struct {
 	NeedsOffer bool `json:"needs_offer,omitempty"`
 	// NoWaivers means that its clients get nothing under a waiver.
 	NoWaivers bool `json:"no_waivers,omitempty"`
+	// Unconfirmed means that it has the image, but does not know that the named repository has it.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
 	// Withheld lists the platforms in ToMembers that the member does not know to be public. Served machines, which have
 	// no node of their own, cannot get them.
 	Withheld Whole `json:"withheld,omitempty"`
@@ -94,6 +96,7 @@ type storedImages interface {
 // implements it.
 type dryPuller interface {
 	DryRun(context.Context, access.Requester, upstream.Ref, *Resolver, *Waivers) (_ access.Requester, asksMembers bool, _ error)
+	ServesInOutage(context.Context, upstream.Ref) bool
 }
 
 // A Forecaster predicts how this node would answer pulls in an outage, by a dry run of the code that serves them. It
@@ -189,6 +192,10 @@ func (f *Forecaster) Outlook(ctx context.Context, ref upstream.Ref, d digest.Dig
 	var lacks []int
 	if o.ToClients, lacks = f.cache.WholePlatforms(who, ref.Repository(), d); o.Lacks == nil {
 		o.Lacks = lacks
+	}
+	isHeldByDigest := ref.Digest != "" && o.ToClients != nil
+	if isHeldByDigest && !f.puller.ServesInOutage(ctx, byDigest) {
+		return Outlook{Obstacle: o.Obstacle, NoWaivers: o.NoWaivers, Unconfirmed: true}
 	}
 	return o
 }

@@ -16,9 +16,12 @@ import (
 // unsigned is the obstacle of a signature rule.
 const unsigned tags.Obstacle = "unsigned"
 
+// unconfirmed is the obstacle of an image that is cached, but not known to belong to the named repository.
+const unconfirmed tags.Obstacle = "unconfirmed"
+
 // obstacles are in the order in which they must be removed.
 var obstacles = []tags.Obstacle{
-	tags.Blocked, tags.Deleted, tags.Refused, tags.NeedsLogin, tags.OtherImage, unsigned,
+	tags.Blocked, tags.Deleted, tags.Refused, unconfirmed, tags.NeedsLogin, tags.OtherImage, unsigned,
 }
 
 // evidence is what the members have said about one image.
@@ -174,6 +177,8 @@ func (e evidence) worstObstacle(platform string) (tags.Obstacle, []string) {
 		obstacle := o.Obstacle
 		if slices.Contains(o.ToClients, platform) {
 			obstacle = ""
+		} else if senders == 0 && o.Unconfirmed {
+			obstacle = cmp.Or(obstacle, unconfirmed)
 		} else if senders == 0 || (needWaiver && o.NoWaivers) {
 			obstacle = cmp.Or(obstacle, tags.NeedsLogin)
 		}
@@ -200,6 +205,8 @@ func explain(o tags.Obstacle, name, repository string) (reason, fix string) {
 		return "the registry has refused it", "get access at the registry, and pull it again"
 	case tags.OtherImage:
 		return "the tag would mean another image, or none", "dockchain preheat --site " + name
+	case unconfirmed:
+		return "its registry has not confirmed that the repository has this digest", "pull it again"
 	case unsigned:
 		return "the cached signatures do not satisfy your rule", "dockchain verify " + name
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/pull"
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
@@ -82,6 +83,7 @@ type blobReader interface {
 type upstreamCache interface {
 	IsThirdParty(name string) bool
 	CachedTag(upstream.Ref) (pulled.TagRecord, bool)
+	CheckRepository(context.Context, access.Requester, upstream.Ref) error
 	HasBlob(image.Descriptor) bool
 	IsImported(ctx context.Context, ref upstream.Ref, root digest.Digest) bool
 }

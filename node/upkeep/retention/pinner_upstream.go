@@ -25,7 +25,8 @@ import (
 // ownPlatform is the platform of this machine's containers.
 const ownPlatform = "linux/" + runtime.GOARCH
 
-// resolveUpstream returns the image that ref names, and stores its root manifest. With noFetch it asks only the cache.
+// resolveUpstream returns the image that ref names, and stores its root manifest. With noFetch it downloads nothing,
+// and takes a tag from the cache.
 func (pn *Pinner) resolveUpstream(ctx context.Context, ref upstream.Ref, noFetch bool) (digest.Digest, error) {
 	if !noFetch {
 		peek := transfers.PullRequest{Target: ref.String(), Client: transfers.SelfClient, Peek: true}
@@ -34,7 +35,10 @@ func (pn *Pinner) resolveUpstream(ctx context.Context, ref upstream.Ref, noFetch
 		return got.Root.Digest, err
 	}
 	if ref.Digest != "" {
-		return ref.Digest, nil
+		if _, err := pn.deps.Blobs.Stat(ref.Digest); err != nil {
+			return "", fmt.Errorf("%w: %s is incomplete here", api.ErrNotFound, ref)
+		}
+		return ref.Digest, pn.deps.Puller.CheckRepository(ctx, access.As(access.Local), ref)
 	}
 	ref.Tag = cmp.Or(ref.Tag, image.DefaultTag)
 	if last, ok := pn.deps.Puller.CachedTag(ref); ok {

@@ -21,6 +21,7 @@ type series struct {
 
 // summarize picks the newest scan of each scanner and platform, and counts the other attachments by kind and format.
 func summarize(found []*attachment, platforms platformList, isIncomplete bool) api.Attachments {
+	platforms.isSingle = platforms.isSingle && !nameSeveralPlatforms(found)
 	scans, others := groupScans(found, platforms)
 	var out api.Attachments
 	for _, s := range slices.SortedFunc(maps.Keys(scans), compareSeries) {
@@ -40,6 +41,21 @@ func summarize(found []*attachment, platforms platformList, isIncomplete bool) a
 	out.Items = items[:min(len(items), maxFormats)]
 	out.Incomplete = isIncomplete || len(items) > maxFormats
 	return out
+}
+
+// nameSeveralPlatforms reports whether the scans disagree on their platform, as when one is attached to the wrong image.
+func nameSeveralPlatforms(found []*attachment) bool {
+	first := ""
+	for _, a := range found {
+		if a.scan == nil || a.scan.Platform == "" {
+			continue
+		}
+		first = cmp.Or(first, a.scan.Platform)
+		if !mayMean(first, a.scan.Platform) && !mayMean(a.scan.Platform, first) {
+			return true
+		}
+	}
+	return false
 }
 
 func compareSeries(a, b series) int {

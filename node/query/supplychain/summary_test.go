@@ -168,6 +168,15 @@ func TestOnlyPlatformHasOneRow(t *testing.T) {
 	r.want(noFindings + "(Trivy, 2026-01-02)")
 }
 
+func TestScanOfAnotherPlatformReplacesNothing(t *testing.T) {
+	t.Parallel()
+	r := newRepository(t)
+	r.setPlatforms("linux/amd64")
+	r.attest(vulnType, trivyOn(1, "linux/amd64", vulnerableResult))
+	r.attest(vulnType, trivyOn(2, "linux/arm64", cleanResult))
+	r.want(twoCritical+"(Trivy, 2026-01-01, linux/amd64)", noFindings+"(Trivy, 2026-01-02, linux/arm64)")
+}
+
 func TestListReadsMoreReportsForMorePlatforms(t *testing.T) {
 	t.Parallel()
 	r := newRepository(t)

@@ -117,7 +117,7 @@ func runLedgerProve(ctx context.Context, g *global, target string, o proveOption
 		g.ui.warnBehind(res.Behind)
 		if o.format == "dockchain" && res.Manifests == "" {
 			g.ui.note("the proof lacks the image's manifests, so it fits only copies with the signed digest; " +
-				"to add them, prove it on a running node that can get the image")
+				"to add them, prove it on a running node that can get the image, unless that is revoked")
 		}
 		if o.format == "dockchain" && res.Dates == "" && hasTimestamps(ctx, c, res.Author) {
 			g.ui.note("the proof has no date yet; prove it again once dockchain ledger log me shows one")

@@ -33,6 +33,7 @@ func (n *Network) buildOverview() error {
 		Version:        n.dataVersion,
 		Released:       n.releasedDigest,
 		IsRevoked:      n.isRevoked,
+		IsUnmet:        n.NameResolver.IsUnmet,
 		CheckRules:     n.checkStoredSignatures,
 		Cache:          n.Cache,
 		Status:         n.Status,

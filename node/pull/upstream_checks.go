@@ -73,7 +73,7 @@ func (s *Service) checkFetch(target string, opts Options) fetch.Approve {
 			name = subject.Repo + "@" + root.String()
 		}
 		err = s.deps.Owners.CheckOwner(ctx, name, subject.Digest, subject.Index)
-		if err == nil && opts.SkipRules == 0 {
+		if err == nil {
 			err = s.deps.Owners.RequireOwnersLog(ctx, name, root)
 		}
 		return reason, err

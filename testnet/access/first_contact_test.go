@@ -95,6 +95,48 @@ func TestDefiniteAnswerMakesARegistry(t *testing.T) {
 	}
 }
 
+// These are the records that version 2027-01-10 wrote after the check of a name, with its time.
+const (
+	failedCheck = `{"asked":%q,"problem":"it answers 502 Bad Gateway","failures":1}`
+	deniedCheck = `{"asked":%[1]q,"answered":%[1]q,"problem":"it answers 404 Not Found","failures":1}`
+)
+
+// upgradeWith restarts m with such a record for name.
+func upgradeWith(t *sim.T, m *world.Member, name, record string) {
+	t.Helper()
+	m.Restart() // so that it has nothing left to save
+	value := fmt.Appendf(nil, record, time.Now().Add(-time.Minute).Format(time.RFC3339))
+	if err := m.Node.Primary().Store.Storage().Update(func(tx kv.Txn) error { return tx.Set("claimed/"+name, value) }); err != nil {
+		t.Fatal(err)
+	}
+	m.Restart()
+}
+
+func TestAnswerFromBeforeUpgradeStands(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		host, app, bob := newHost(t)
+		upgradeWith(t, bob, host.Name, deniedCheck)
+		host.Refuse("its proof", http.StatusBadGateway, hasPath("/.well-known/"))
+		bob.Pull(hostedApp).WantImage(app)
+	})
+}
+
+// Anybody can claim a registry, and revoke its images. That counts for nothing while the registry answers as one.
+func TestStrangersClaimAfterUpgrade(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		l := newNamespaceLab(t)
+		app := l.registry.Tag("app:1", l.ship("app:1", small(1)))
+		if _, err := l.Author.API().Claim(t.Context(), api.ClaimRequest{Name: l.registry.Name}); err != nil {
+			t.Fatal(err)
+		}
+		revoke(t, l.Author, app.Root.Digest.String())
+		l.readLog()
+		l.registry.Refuse("proofs", http.StatusBadGateway, hasPath("/.well-known/"))
+		upgradeWith(t, l.bob, l.registry.Name, failedCheck)
+		l.bob.Pull(app.Name).WantImage(app)
+	})
+}
+
 // Version 2027-01-10 took a failed first contact for a plain registry, and cached her images as that registry's.
 func TestImageCachedAsPlainObeysHerLog(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
@@ -111,13 +153,7 @@ func TestImageCachedAsPlainObeysHerLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		host.Fail(http.StatusServiceUnavailable)
-		bob.Restart()
-		record := fmt.Appendf(nil, `{"asked":%q,"problem":"it answers 502 Bad Gateway","failures":1}`, time.Now().Format(time.RFC3339))
-		err := bob.Node.Primary().Store.Storage().Update(func(tx kv.Txn) error { return tx.Set("claimed/"+host.Name, record) })
-		if err != nil {
-			t.Fatal(err)
-		}
-		bob.Restart()
+		upgradeWith(t, bob, host.Name, failedCheck)
 
 		for _, name := range []string{hostedApp, fixture.GuestHost + "/app@" + app.Root.Digest.String()} {
 			wantRevoked(t, bob, name)

@@ -133,7 +133,11 @@ func (r reading) prepare(t *sim.T, w *world.World) trial {
 		time.Sleep(keeperPause + 5*time.Second)
 		w.Registry.ExpireTokens()
 	}
-	return trial{attempt: l.attempt, want: l.want(), isEarlier: l.isEarlier, pauseAfter: l.pauseAfter}
+	prepared := trial{attempt: l.attempt, want: l.want(), isEarlier: l.isEarlier, pauseAfter: l.pauseAfter}
+	if r.isRevoked {
+		prepared.later = revokedResult
+	}
+	return prepared
 }
 
 func (l *readingLab) must(err error) {

@@ -28,6 +28,8 @@ type trial struct {
 	attempt func() outcome
 	// want is how the undisturbed result begins.
 	want string
+	// later is a result that is right too, because the node may learn more by itself while it pauses. It may be "".
+	later string
 	// isEarlier reports whether an outcome is what the node knew before, and says how old that is.
 	isEarlier func(outcome) bool
 	// pauseAfter returns how long the manual lets the node wait before it repeats a request.
@@ -146,7 +148,7 @@ func (c brokenRequest) run(t *sim.T, op operation, want outcome) {
 
 	pause := max(c.pause, trial.pauseAfter(failed))
 	time.Sleep(pause)
-	if next := trial.attempt(); next.Result != want.Result {
+	if next := trial.attempt(); next.Result != want.Result && next.Result != trial.later {
 		t.Errorf("still wrong %v after %s at %s: got %s, want %s; %s", pause, c.name, failed, next, want.Result, recovery(trial, want))
 	}
 }

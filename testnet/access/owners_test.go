@@ -81,21 +81,24 @@ func TestOwnersRevocationsNeedNoRule(t *testing.T) {
 		for _, target := range []string{bad.Root.Digest.String(), "me/app:2", "me/app:3"} {
 			revoke(t, l.Author, target)
 		}
+		l.Author.Publish("app:2", 500) // the fix, which the registry lacks
 		l.readLog()
 		unreleased := l.registry.Push("alice/app:3", 500)
 		asked := l.registry.Requests("/dockchain/")
 		for _, name := range []string{bad.Name, bad.ByDigest(), l.Name + "/app@" + platform.Digest, tidied.Name} {
 			wantRevoked(t, l.bob, name)
 		}
+		if more := l.registry.Requests("/dockchain/") - asked; more > 0 {
+			t.Errorf("that took %d requests for her log, want none", more)
+		}
+		_, err = l.bob.API().Verify(t.Context(), l.Name+"/app@"+platform.Digest, nil)
+		wantError(t, "verify", err, api.ErrRejected, revocationReason)
 		if s, err := l.bob.API().Show(t.Context(), bad.Name); err != nil || !strings.Contains(s.Revoked, revocationReason) {
 			t.Errorf("show says that it is revoked for %q, %v", s.Revoked, err)
 		}
 		l.bob.Pull(tidied.ByDigest()).WantImage(tidied)
 		if got, err := fetch(t, l.bob, unreleased.Name); err != nil || got.ReleasedBy != "" {
 			t.Errorf("a revoked tag with another image: fetch names %q, %v; want nobody", got.ReleasedBy, err)
-		}
-		if more := l.registry.Requests("/dockchain/") - asked; more > 0 {
-			t.Errorf("that took %d requests for her log, want none", more)
 		}
 	})
 }
@@ -157,10 +160,18 @@ func TestChangedLogThatCannotBeRead(t *testing.T) {
 			wantError(t, "verify "+target, err, api.ErrUnchecked, l.Name+" has changed")
 			_, err = fetch(t, l.bob, target)
 			wantError(t, "fetch "+target, err, api.ErrUnchecked, l.Name+" has changed")
+			_, err = l.bob.API().Pin(t.Context(), api.PinRequest{Target: target}, nil)
+			wantError(t, "pin "+target, err, api.ErrUnchecked, l.Name+" has changed")
 		}
 		for _, name := range []string{"alice/app:1", app.Name} {
 			fixture.WantWords(t, "the pull's warning", l.bob.Pull(name).WantImage(app).Warning, "has changed", "as of 20")
 		}
+
+		mend()
+		mend = l.registry.Refuse("the log", http.StatusNotFound, hasPath("/manifests/log"))
+		time.Sleep(keeperPause)
+		_, err = l.bob.API().Verify(t.Context(), "alice/app:1", nil)
+		wantError(t, "verify without the log", err, api.ErrUnchecked, l.Name+" has changed")
 
 		mend()
 		time.Sleep(keeperPause)

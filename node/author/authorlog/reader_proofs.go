@@ -165,6 +165,6 @@ func (r *Reader) proveLogged(ctx context.Context, rec index.Record) (*ledger.Ent
 func (r *Reader) proofOf(e *ledger.Entry, kind string, proof []byte) api.LedgerProof {
 	return api.LedgerProof{
 		Ref: r.deps.Catalog.RefOf(e.Author, e.Release.Repo, e.Release.Tag), Author: string(e.Author), Entry: e.Index,
-		Kind: kind, Proof: string(proof), Behind: r.deps.Catalog.Behind(e.Author),
+		Kind: kind, Proof: string(proof), Behind: r.deps.Catalog.Outdated(e.Author),
 	}
 }

@@ -65,9 +65,8 @@ func (syncer *Syncer) fetchFromRegistry(ctx context.Context, author ledger.Autho
 		err = fmt.Errorf("%w: %s has the log of another author", api.ErrRegistryNotFound, namespace)
 	}
 	switch {
-	case errors.Is(err, api.ErrRegistryNotFound):
-		setOutdated(false)
-		return err
+	case err != nil && contact.IsOutdated:
+		return fmt.Errorf("%v", err) // after a change, not even "not found" is an answer
 	case err != nil:
 		return err
 	case log == nil:

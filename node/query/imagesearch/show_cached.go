@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/listing"
@@ -36,6 +38,9 @@ func (x Service) showUnreleased(ctx context.Context, text string, noRelease erro
 		return x.showCached(ctx, m)
 	}
 	s, err := x.showShared(ctx, name, k)
+	if err == nil && s.Digest != "" {
+		s.Revoked, err = x.deps.Approver.OwnersRevocation(ctx, name, digest.Digest(s.Digest), "")
+	}
 	switch {
 	case err != nil || notCached != nil:
 	case s.Digest != "" && m.HasDigest(s.Digest):

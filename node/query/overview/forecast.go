@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -127,6 +128,10 @@ func (r *Reader) judgeAll(ctx context.Context, used []usedImage, withSite bool) 
 		e := evidence{u, held, holders.Offered[i], outlooks[i], withSite}
 		img := e.judge()
 		isPublished := ids[i].Repository == ""
+		if host, _, _ := strings.Cut(ids[i].Repository, "/"); r.deps.IsUnmet(host) {
+			img.Fails, img.Reason = true, "its host names an author, and has not yet shown whether the image is hers"
+			img.Fix = "pull it again while the host answers"
+		}
 		if r.deps.IsRevoked(ctx, u.Name, u.Digest) {
 			img.Fails, img.Reason = true, "its author has revoked it"
 			img.Fix = "use another release, and run dockchain rm " + u.Name

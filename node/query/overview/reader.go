@@ -58,6 +58,8 @@ type Deps struct {
 	// IsRevoked reports whether the image d is refused as name, because its author or the owner of its namespace has
 	// revoked it.
 	IsRevoked func(ctx context.Context, name string, d digest.Digest) bool
+	// IsUnmet reports whether the images of a host are refused until it says whether it is an author's.
+	IsUnmet func(host string) bool
 	// CheckRules reports whether an image needs signatures, and whether the stored ones are too few.
 	CheckRules func(ctx context.Context, name string, d digest.Digest) (hasRule, isUnsigned bool)
 	Now        func() time.Time

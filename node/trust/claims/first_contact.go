@@ -136,6 +136,9 @@ func (n *Names) runContact(ctx context.Context, key contactKey) error {
 // It fails unless the host has given a definite answer.
 func (n *Names) contact(ctx context.Context, domain string) error {
 	r := n.deps.Resolver
+	if hasEnded := r.endDoubt(ctx, domain); hasEnded {
+		return nil
+	}
 	wasConfined := r.Confined()
 	r.noteHeader(domain)
 	r.checkWith(ctx, r.hosts.withTimeout(contactRequestTimeout), domain)

@@ -72,11 +72,31 @@ func (r *Resolver) openContact(domain string) {
 	isNew := name.Contact != contactOpen && name.Contact != contactPlain
 	if isNew {
 		name.Contact, r.dirty[nameKey+domain] = contactOpen, true
+		if hadNoProof := !name.Answered.IsZero() && name.HostAuthor == ""; hadNoProof { // by any earlier check
+			name.Contact = contactPlain
+		}
 	}
 	r.mu.Unlock()
 	if isNew {
 		r.save()
 	}
+}
+
+// IsUnmet reports whether the images of domain are refused, because it has named an author and given no definite answer.
+func (r *Resolver) IsUnmet(domain string) bool {
+	return r.cfg.Check && r.env.MeetsHosts && r.snapshot(domain).Contact == contactOpen && !r.env.IsRegistry(domain)
+}
+
+// endDoubt ends the state contactDoubted if domain answers as a registry that names no author.
+func (r *Resolver) endDoubt(ctx context.Context, domain string) (hasEnded bool) {
+	if r.snapshot(domain).Contact != contactDoubted {
+		return false
+	}
+	isRegistry, _ := r.hosts.hasRegistry(ctx, domain) // the failed proof is what gets reported
+	if isRegistry {
+		r.update(domain, func(name *nameState) { name.Contact = "" })
+	}
+	return isRegistry
 }
 
 // Release ends the confinement of author for good.

@@ -26,7 +26,11 @@ func (ap *Approver) CheckOwner(ctx context.Context, target string, d, parent dig
 	if err != nil || why == "" {
 		return err
 	}
-	return Refusal(target, ledger.Reason{Rule: ledger.RuleUnrevoked, Text: "The owner of its name has revoked it: " + why + "."})
+	who := "The owner of its name"
+	if ap.Owner(ctx, target) == "" {
+		who = "Its host does not answer, and an author who claims that host"
+	}
+	return Refusal(target, ledger.Reason{Rule: ledger.RuleUnrevoked, Text: who + " has revoked it: " + why + "."})
 }
 
 // CheckOwnersBlob is [Approver.CheckOwner] for any blob d of the repository name. Docker caches manifests, and then asks
@@ -109,13 +113,14 @@ func (ap *Approver) digestRevocation(
 	return why, nil
 }
 
-// tagRevocation returns why the release that author's repo:tag points to is revoked, if it has the digest root.
+// tagRevocation returns why author's last release of the digest root as repo:tag is revoked. Her tag may have moved on
+// since, while the registry's has not.
 func (ap *Approver) tagRevocation(ctx context.Context, author ledger.AuthorID, repo, tag string, root digest.Digest) (string, error) {
-	rec, isTagged, err := ap.taggedRelease(ctx, author, repo, tag)
-	if !isTagged || rec.Digest != root {
-		return "", err
+	all, err := ap.releasesBy(ctx, author, repo, root)
+	if i := slices.IndexFunc(all, func(r index.Record) bool { return r.Tag == tag }); i >= 0 {
+		return all[i].Revoked, nil
 	}
-	return rec.Revoked, nil
+	return "", err
 }
 
 func (ap *Approver) validRelease(ctx context.Context, author ledger.AuthorID, repo string, d digest.Digest) (index.Record, bool, error) {

@@ -3,7 +3,6 @@ package trustpolicy
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -90,18 +89,6 @@ func (ap *Approver) releasesBy(ctx context.Context, author ledger.AuthorID, repo
 	return all, nil
 }
 
-// taggedRelease returns the release that author/repo:tag points to. ok is false if there is none, or tag is empty.
-func (ap *Approver) taggedRelease(ctx context.Context, author ledger.AuthorID, repo, tag string) (rec index.Record, ok bool, err error) {
-	if tag == "" {
-		return rec, false, nil
-	}
-	rec, err = ap.deps.Catalog.Resolve(ctx, author, repo, tag)
-	if api.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
-		return rec, false, nil
-	}
-	return rec, err == nil, err
-}
-
 // withNamespace adds a check to (v, err), the result of verifying target, an image of another registry. It compares
 // the registry's image with the release signed by the author who owns that registry namespace. img is the hashed local
 // copy, or nil.
@@ -121,7 +108,11 @@ func (vf *Verifier) withNamespace(ctx context.Context, target string, img *Image
 	c, failed := vf.compare(ctx, ref, author, repo)
 	switch {
 	case failed != nil && err != nil:
-		return v, cmp.Or(vf.deps.Syncer.RequireKept(ctx, author), failed)
+		var revoked error // also without a release of its own, as a platform of a revoked index
+		if c.root != "" {
+			revoked = vf.deps.Approver.CheckOwner(ctx, ref.String(), c.root, "")
+		}
+		return v, cmp.Or(revoked, vf.deps.Syncer.RequireKept(ctx, author), failed)
 	case api.IsNotFound(failed):
 		return v, nil
 	case failed != nil:
@@ -183,7 +174,7 @@ func (vf *Verifier) compare(ctx context.Context, ref upstream.Ref, author ledger
 
 // namespaceRelease returns author's release of ref's tag or, failing that, of the digest root.
 func (vf *Verifier) namespaceRelease(ctx context.Context, ref upstream.Ref, author ledger.AuthorID, repo string, root digest.Digest) (index.Record, error) {
-	if rec, ok, err := vf.deps.Approver.taggedRelease(ctx, author, repo, ref.Tag); ok || err != nil {
+	if rec, ok, err := vf.taggedRelease(ctx, author, repo, ref.Tag); ok || err != nil {
 		return rec, err
 	}
 	all, err := vf.deps.Approver.releasesBy(ctx, author, repo, root)

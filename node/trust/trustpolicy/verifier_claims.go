@@ -2,6 +2,7 @@ package trustpolicy
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/ledger"
+	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/upstream"
 )
 
@@ -64,7 +66,7 @@ func (vf *Verifier) namesToCheck(ctx context.Context, img Image) []string {
 // that identify img.
 func (vf *Verifier) checkClaimedName(ctx context.Context, img Image, n claimedName, same []digest.Digest) (finding, error) {
 	vf.deps.Syncer.Require(ctx, n.owner)
-	tagged, isTagged, err := vf.deps.Approver.taggedRelease(ctx, n.owner, n.repo, n.ref.Tag)
+	tagged, isTagged, err := vf.taggedRelease(ctx, n.owner, n.repo, n.ref.Tag)
 	if err != nil {
 		return finding{}, err
 	}
@@ -97,6 +99,18 @@ func (vf *Verifier) checkClaimedName(ctx context.Context, img Image, n claimedNa
 // ownerName returns the name to show for owner, in whose namespace ref is the repository repo.
 func (vf *Verifier) ownerName(ref upstream.Ref, owner ledger.AuthorID, repo string) string {
 	return vf.deps.Approver.ownerName(owner, strings.TrimSuffix(ref.Repository(), "/"+repo))
+}
+
+// taggedRelease returns the release that author/repo:tag points to. ok is false if there is none, or tag is empty.
+func (vf *Verifier) taggedRelease(ctx context.Context, author ledger.AuthorID, repo, tag string) (rec index.Record, ok bool, err error) {
+	if tag == "" {
+		return rec, false, nil
+	}
+	rec, err = vf.deps.Catalog.Resolve(ctx, author, repo, tag)
+	if api.IsNotFound(err) || errors.Is(err, ledger.ErrNotFound) {
+		return rec, false, nil
+	}
+	return rec, err == nil, err
 }
 
 // compareWithTagged compares the configs of img with those of tagged, the owner's release of n, which has another

@@ -202,3 +202,29 @@ func TestReferrerNeedsNoHead(t *testing.T) {
 		}
 	})
 }
+
+// A neighbour's word lasts through the outage, and ends for good when the registry says that it lacks the image.
+func TestRegistryOverrulesNeighbour(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		site := w.Site(1)
+		m, neighbour := site[0], site.Add(world.NoSecret)
+		db, base := w.Registry.Push("org/db:1", 1000), w.Registry.Push("org/base:1", 1000)
+		name := withDigestOf(base, db)
+		neighbour.Pull(db.Name).WantImage(db)
+		m.Pull(db.Name).WantImage(db)
+
+		undo := w.Registry.Fail(http.StatusServiceUnavailable)
+		m.Pull(name).WantImage(db)
+		neighbour.Stop()
+		m.Restart()
+		m.Pull(name).WantImage(db)
+		undo()
+		m.Pull(base.Name).WantImage(base)
+		m.Pull(name).WantStatus(http.StatusNotFound)
+
+		w.Registry.Fail(http.StatusServiceUnavailable)
+		neighbour.Start()
+		m.Pull(name).WantNothing()
+	})
+}

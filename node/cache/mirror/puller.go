@@ -105,7 +105,7 @@ type Puller struct {
 	probes        *transfers.Tasks[*layerProbe]
 	arrivals      chan image.Descriptor
 	documentLocks transfers.KeyedMutex
-	accepted      *lru.LRU[string, time.Time] // the manifests that CheckRepository has lately accepted
+	accepted      *lru.LRU[string, acceptance] // the manifests that CheckRepository has lately accepted
 
 	gate         *access.Gate
 	origins      *access.Origins
@@ -139,7 +139,7 @@ func NewPuller(deps PullerDeps, log *slog.Logger) *Puller {
 		connections:  blobfetch.NewPool(policy, perRegistry),
 		checksums:    newChecksumCache(),
 		probedLayers: lru.New[string, struct{}](maxPermits),
-		accepted:     lru.New[string, time.Time](maxHints),
+		accepted:     lru.New[string, acceptance](maxHints),
 		gate:         access.NewGate(deps.Layers, deps.Transfers.Origins.Lookup, deps.Gates.Origins),
 		origins:      deps.Transfers.Origins,
 		proofs:       transfers.NewTasks[any](maxProofs, proofLinger),

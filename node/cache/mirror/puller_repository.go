@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -32,8 +33,8 @@ const (
 // ref's repository. A digest proves the content, but anybody can put any name in front of it.
 //
 // It sends no request if the records show that the repository has the manifest. Otherwise it asks the registry, with
-// one HEAD on behalf of who, and saves a positive answer. While the registry cannot answer, the word of a neighbour or
-// of a trusted share counts instead. That is not saved, so the registry is asked again when it is back.
+// one HEAD on behalf of who, and saves the answer. While the registry cannot answer, the word of a neighbour or of a
+// trusted share counts instead, unless the registry has said no before. It is asked again when it is back.
 func (p *Puller) CheckRepository(ctx context.Context, who access.Requester, ref upstream.Ref) error {
 	ref.Tag = ""
 	if p.isInRepository(ctx, ref) {
@@ -51,9 +52,11 @@ func (p *Puller) CheckRepository(ctx context.Context, who access.Requester, ref 
 		return nil
 	}
 
-	isVouched := false
+	isVouched, isAbsent := false, p.isAbsent(ref)
 	findVoucher := func(ctx context.Context) bool {
-		isVouched = isVouched || p.hasVoucher(ref) || p.isAtNeighbour(ctx, who, ref)
+		if !isVouched && !isAbsent {
+			isVouched = p.hasVoucher(ref) || p.isAtNeighbour(ctx, who, ref)
+		}
 		return isVouched
 	}
 	isDown, err := p.askRepository(upstream.Promptly(ctx), who, ref, findVoucher)
@@ -66,10 +69,13 @@ func (p *Puller) CheckRepository(ctx context.Context, who access.Requester, ref 
 	switch {
 	case err == nil:
 		return p.confirmStored(ref)
+	case !isDown && errors.Is(err, api.ErrNotFound):
+		p.saveAnswer(ref, false)
+		return err
 	case !isDown:
 		return err
 	case isVouched:
-		p.accept(ref)
+		p.accept(ref, whileDown)
 		return nil
 	case p.deps.Registries == nil:
 		return api.ErrOffline
@@ -81,7 +87,7 @@ func (p *Puller) CheckRepository(ctx context.Context, who access.Requester, ref 
 // ServesInOutage reports whether [Puller.CheckRepository] would accept ref without the registry and other nodes.
 func (p *Puller) ServesInOutage(ctx context.Context, ref upstream.Ref) bool {
 	ref.Tag = ""
-	return p.isInRepository(ctx, ref) || p.hasVoucher(ref)
+	return p.isInRepository(ctx, ref) || (!p.isAbsent(ref) && p.hasVoucher(ref))
 }
 
 // askRepository sends a HEAD request for ref. It stops waiting for a silent registry once hasFallback returns true.
@@ -167,11 +173,18 @@ func (p *Puller) isListedReferrer(ref upstream.Ref) bool {
 }
 
 // hasVoucher reports whether the records have evidence for ref, or for an index that lists it, that counts only in an
-// outage. That is a trusted share in ref's repository, or an origin there other than the swarm, such as a neighbour.
+// outage. That is a trusted share in ref's repository. It is also an origin there other than the swarm, such as a
+// neighbour. A registry's, member's or neighbour's copy from elsewhere counts if it was served under this name before.
 func (p *Puller) hasVoucher(ref upstream.Ref) bool {
-	isNearby := func(o access.Origin) bool { return o.Source != access.FromSwarm && o.Repository == ref.Repository() }
 	isTrusted := func(s authorlog.Sharer) bool { return s.Trusted && s.Registry+"/"+s.Repo == ref.Repository() }
 	return slices.ContainsFunc(p.withIndexes(ref), func(d digest.Digest) bool {
+		wasServed := p.deps.Pulled.IsRecorded(ref.Name(), d)
+		isNearby := func(o access.Origin) bool {
+			if o.Repository == ref.Repository() {
+				return o.Source != access.FromSwarm
+			}
+			return wasServed && (o.IsConfirmed() || o.Source == access.FromNeighbour)
+		}
 		if slices.ContainsFunc(p.origins.Of(d), isNearby) {
 			return true
 		}
@@ -181,6 +194,11 @@ func (p *Puller) hasVoucher(ref upstream.Ref) bool {
 		}
 		return slices.ContainsFunc(sharers, isTrusted)
 	})
+}
+
+// isAbsent reports whether the registry has said that ref's repository lacks the manifest, or an index that lists it.
+func (p *Puller) isAbsent(ref upstream.Ref) bool {
+	return slices.ContainsFunc(p.withIndexes(ref), func(d digest.Digest) bool { return p.deps.Pulled.IsAbsent(ref.Name(), d) })
 }
 
 // isAtNeighbour reports whether a neighbour sends the manifest. A member that got it from the swarm does not count.
@@ -199,7 +217,7 @@ func (p *Puller) addResolved(ref upstream.Ref, got transfers.Pulled) error {
 	if got.People == nil {
 		return p.addConfirmed(ref, got.Root)
 	}
-	p.accept(ref) // only trusted shares have answered
+	p.accept(ref, whileDown) // only trusted shares have answered
 	return p.deps.Pulled.Add(ref.Name(), got.Root)
 }
 
@@ -218,18 +236,37 @@ func (p *Puller) addConfirmed(ref upstream.Ref, root image.Descriptor) error {
 	if err := p.deps.Pulled.Add(ref.Name(), root); err != nil || p.cameFromRepository(ref) {
 		return err
 	}
-	p.accept(ref)
-	if err := p.deps.Pulled.Confirm(ref.Name(), root.Digest); err != nil {
-		p.log.Warn("cannot save that a repository has an image", "ref", ref, "err", api.SpaceError(err))
-	}
+	p.accept(ref, always)
+	p.saveAnswer(ref, true)
 	return nil
 }
 
-func (p *Puller) accept(ref upstream.Ref) { p.accepted.Set(acceptanceKey(ref), time.Now()) }
+func (p *Puller) saveAnswer(ref upstream.Ref, has bool) {
+	if err := p.deps.Pulled.SetAnswer(ref.Name(), ref.Digest, has); err != nil {
+		p.log.Warn("cannot save whether a repository has an image", "ref", ref, "err", api.SpaceError(err))
+	}
+}
+
+// An acceptance is a recent result of [Puller.CheckRepository].
+type acceptance struct {
+	at    time.Time
+	holds validity
+}
+
+type validity int
+
+const (
+	always    validity = iota // the registry has confirmed the manifest
+	whileDown                 // others have vouched for it, which counts only while the registry is unreachable
+)
+
+func (p *Puller) accept(ref upstream.Ref, holds validity) {
+	p.accepted.Set(acceptanceKey(ref), acceptance{time.Now(), holds})
+}
 
 func (p *Puller) isAccepted(ref upstream.Ref) bool {
-	at, ok := p.accepted.Get(acceptanceKey(ref))
-	return ok && time.Since(at) < acceptanceTTL
+	a, ok := p.accepted.Get(acceptanceKey(ref))
+	return ok && time.Since(a.at) < acceptanceTTL && (a.holds == always || p.isUnreachable(ref))
 }
 
 func acceptanceKey(ref upstream.Ref) string { return ref.Repository() + "@" + ref.Digest.String() }

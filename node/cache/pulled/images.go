@@ -50,14 +50,21 @@ func (g *Index) IsConfirmed(name string, root digest.Digest) bool {
 	return g.imageRecord(name, root).Confirmed
 }
 
-// Confirm sets [TagRecord.Confirmed] for the image root of repository name, if that has a record. Like the record
-// itself, it does not wait for the disk.
-func (g *Index) Confirm(name string, root digest.Digest) error {
-	if g.IsConfirmed(name, root) {
+// IsAbsent returns [TagRecord.Absent] for the image root of repository name.
+func (g *Index) IsAbsent(name string, root digest.Digest) bool {
+	return g.imageRecord(name, root).Absent
+}
+
+// SetAnswer saves whether repository name has the image root, by its registry's word, if that image has a record. Like
+// the record itself, it does not wait for the disk.
+func (g *Index) SetAnswer(name string, root digest.Digest, has bool) error {
+	rec := g.imageRecord(name, root)
+	isSaved := rec.Confirmed == has && rec.Absent == !has
+	if isSaved || rec.Root.Digest == "" {
 		return nil
 	}
-	confirm := changeImage(name, root, func(rec *TagRecord) { rec.Confirmed = true })
-	return kv.UpdateUnsynced(g.deps.Store.Upstream(), confirm)
+	answer := changeImage(name, root, func(rec *TagRecord) { rec.Confirmed, rec.Absent = has, !has })
+	return kv.UpdateUnsynced(g.deps.Store.Upstream(), answer)
 }
 
 // imageRecord returns the record of the image root of repository name. It is zero if there is no valid one.

@@ -45,6 +45,8 @@ type TagRecord struct {
 	// Confirmed is only for the record of an image. It means that the registry, a member or a stick has said that the
 	// repository has the image. It is left out if the origins of the manifest show that.
 	Confirmed bool `json:"confirmed,omitempty"`
+	// Absent is only for the record of an image. It means that the registry has said that the repository lacks it.
+	Absent bool `json:"absent,omitempty"`
 	// By lists the trusted authors who supplied the record, if it is not from the registry. Such records are never
 	// stored, because the authors may revoke their statements.
 	By []string `json:"-"`

@@ -30,6 +30,9 @@ import (
 // uses the digest signed by the authors who share the image.
 const sharedTagTimeout = 8 * time.Second
 
+// confirmTimeout limits the request of [Sharer.confirm].
+const confirmTimeout = 2 * time.Second
+
 // maxTagStatements limits the log entries examined for one image. In each such entry, an author states that they share
 // the image.
 const maxTagStatements = 1000
@@ -95,6 +98,9 @@ func (s *Sharer) FetchShared(
 	switch {
 	case err == nil:
 		got, err = s.fromSharers(ctx, shared, registryUp, req, approve, report)
+		if err == nil && ref.Digest != "" {
+			s.confirm(ctx, ref)
+		}
 		if !registryUp || !errors.Is(err, api.ErrTimeout) {
 			return got, err
 		}
@@ -102,6 +108,16 @@ func (s *Sharer) FetchShared(
 		return got, err
 	}
 	return s.FetchUpstream(ctx, ref, root, req, approve, report)
+}
+
+// confirm asks ref's registry whether it has the image, so that clients can pull it under that name in an outage. The
+// user has chosen this digest among shares, so the fetch does not depend on the answer.
+func (s *Sharer) confirm(ctx context.Context, ref upstream.Ref) {
+	ctx, cancel := context.WithTimeout(upstream.Promptly(ctx), confirmTimeout)
+	defer cancel()
+	if err := s.deps.Puller.CheckRepository(ctx, access.As(access.Local), ref); err != nil {
+		s.log.Debug("the registry has not confirmed a shared image", "ref", ref, "err", err)
+	}
 }
 
 // A resolution says which image a fetch gets.

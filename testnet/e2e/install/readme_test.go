@@ -71,7 +71,7 @@ func typeFirstExample(t *testing.T, run func(script string) string) {
 		fixture.WantWords(t, "the example", shown,
 			"Audience: anybody who joins the open network trial", "published me/hello:1",
 			"dockchain fetch '"+strings.TrimSpace(link)+"'",
-			"/hello:1 signed by a stranger", "accepted signed by a stranger fetched", "accepted signed by a stranger note")
+			"/hello:1 signed by a stranger", "accepted signed by a stranger fetched", "accepted signed by a stranger bafkrei")
 		if left := run("find . -path '*dockchain*' -type f ! -path './dist/*' ! -name '*.deb' ! -path '*/man/*'; ls -A trial"); strings.TrimSpace(left) != "" {
 			t.Errorf("the example leaves files behind:\n%s", left)
 		}

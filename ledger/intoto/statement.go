@@ -149,9 +149,10 @@ func decodeBase64(v rawjson.Value) rawjson.Value {
 	if bytes.ContainsAny(text, "-_") {
 		encoding = base64.RawURLEncoding
 	}
-	decoded, err := encoding.AppendDecode(nil, text)
+	decoded := make([]byte, encoding.DecodedLen(len(text)))
+	n, err := encoding.Decode(decoded, text)
 	if err != nil {
 		return nil
 	}
-	return rawjson.Parse(decoded)
+	return rawjson.Parse(decoded[:n])
 }

@@ -133,6 +133,9 @@ func (s *Service) fetch(ctx context.Context, req api.FetchRequest, opts Options)
 		if err == nil && s.deps.OnKept != nil {
 			got.Lacks = s.deps.OnKept(ctx, subject.Repo, cmp.Or(subject.Index, subject.Digest), opts.Progress)
 		}
+		if err == nil && opts.obeysOwners() { // a revocation may have arrived during the download
+			err = s.deps.Owners.CheckOwner(ctx, shared.String(), subject.Digest, subject.Index)
+		}
 		return got, err
 	}
 	req.Resumes = opts.SkipRules == AlreadyApproved
@@ -148,6 +151,9 @@ func (s *Service) Download(
 	_, err := s.deps.Shares.FetchUpstream(ctx, ref, d, api.FetchRequest{Platform: platform}, check, opts.Progress)
 	if err == nil && s.deps.OnKept != nil {
 		s.deps.OnKept(ctx, ref.Name(), d, opts.Progress)
+	}
+	if err == nil && opts.obeysOwners() { // as after a fetch
+		err = s.deps.Owners.CheckOwner(ctx, ref.String(), d, "")
 	}
 	return err
 }

@@ -28,7 +28,7 @@ type trial struct {
 	attempt func() outcome
 	// want is how the undisturbed result begins.
 	want string
-	// later is a result that is right too, because the node may learn more by itself while it pauses. It may be "".
+	// later is a result that is right too, because the node may learn more by itself meanwhile. It may be "".
 	later string
 	// isEarlier reports whether an outcome is what the node knew before, and says how old that is.
 	isEarlier func(outcome) bool
@@ -137,7 +137,7 @@ func (c brokenRequest) run(t *sim.T, op operation, want outcome) {
 	failed := requests[c.nth-1]
 	w.Logf("disturbed: %s", got)
 	switch {
-	case got.Result == want.Result, trial.isEarlier(got):
+	case got.Result == want.Result, got.Result == trial.later, trial.isEarlier(got):
 	case !got.HasFailed:
 		t.Errorf("wrong answer after %s at %s: got %s, want %s", c.name, failed, got, want.Result)
 	case wrongBlame.MatchString(got.Message):

@@ -57,6 +57,10 @@ func (f *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest) (
 	root, err := f.pullLatest(ctx, req, t, o)
 	endPhase()
 	got := transfers.Pulled{Root: root, OutdatedLog: f.deps.Catalog.Outdated(t.Author)}
+	hasOutage := got.OutdatedLog != "" && f.deps.Catalog.Behind(t.Author) == ""
+	if hasOutage && errors.Is(err, api.ErrTimeout) { // nobody sends a revoked image, and a 404 would hide the reason
+		err = fmt.Errorf("%w whether the image is revoked: %s; %w", api.ErrUnchecked, got.OutdatedLog, err)
+	}
 	f.RecordResolved(req, repo, o, got, err)
 	return got, err
 }

@@ -131,8 +131,11 @@ func (c brokenRequest) run(t *sim.T, op operation, want outcome) {
 	trial := op.prepare(t, w)
 	var got outcome
 	requests := w.TraceBreaking(c.nth, c.fault, func() { got = trial.attempt() })
-	if len(requests) < c.nth {
-		t.Fatalf("only %d requests were sent, want at least %d as without a fault", len(requests), c.nth)
+	if len(requests) < c.nth { // a poll at a random time has done the work before, so no request has failed
+		if got.Result != want.Result {
+			t.Errorf("wrong after only %d requests, without a fault: got %s, want %s", len(requests), got, want.Result)
+		}
+		return
 	}
 	failed := requests[c.nth-1]
 	w.Logf("disturbed: %s", got)

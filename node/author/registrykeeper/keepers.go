@@ -136,7 +136,8 @@ func (k *Keepers) SetContact(author ledger.AuthorID, namespace string, c Contact
 
 // OfVerified returns author's verified keeper, or "", and the last contact with it. It uses no network.
 func (k *Keepers) OfVerified(author ledger.AuthorID) (namespace string, _ Contact) {
-	if namespace = k.Named(author); namespace == "" || !k.IsVerified(author, namespace) {
+	namespace = k.Named(author)
+	if namespace == "" || !k.IsVerified(author, namespace) {
 		return "", Contact{}
 	}
 	return namespace, k.LastContact(author, namespace)

@@ -57,7 +57,7 @@ func (r *Resolver) load() error {
 	return nil
 }
 
-// migrate brings a record without an Outcome up to date. Whoever wrote it took a failed first contact for a plain
+// migrate brings a record without an Outcome up to date. Its version took a failed first contact for a plain
 // registry, so the cache may have an author's images under that host's name.
 func migrate(rec record) record {
 	hasOnlyFailed := !rec.Checked.IsZero() && rec.Answered.IsZero()

@@ -48,7 +48,8 @@ func (ap *Approver) CheckOwnersBlob(ctx context.Context, name string, d digest.D
 		manifests = []image.Descriptor{{Digest: d}} // it may be one itself
 	}
 	for _, m := range manifests {
-		if refusal = ap.CheckOwner(ctx, name+"@"+m.Digest.String(), m.Digest, ""); refusal == nil {
+		refusal = ap.CheckOwner(ctx, name+"@"+m.Digest.String(), m.Digest, "")
+		if refusal == nil {
 			break
 		}
 	}
@@ -70,10 +71,11 @@ func (ap *Approver) OwnersRevocation(ctx context.Context, target string, d, pare
 	if len(authors) == 0 {
 		return "", nil
 	}
-	root, parents := d, []digest.Digest{parent}
-	if parent != "" && parent != d {
-		root = parent
-	} else if parents = nil; ref.Digest != "" {
+	root := cmp.Or(parent, d)
+	var parents []digest.Digest
+	if root != d {
+		parents = []digest.Digest{root}
+	} else if ref.Digest != "" {
 		parents = ap.deps.ThirdParty.IndexesWith(ref.Name(), d)
 	}
 	for _, author := range authors {

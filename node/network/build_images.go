@@ -10,7 +10,6 @@ import (
 	"github.com/dockchains/dockchain/node/cache/mirror"
 	"github.com/dockchains/dockchain/node/cache/pulled"
 	"github.com/dockchains/dockchain/node/cache/seeders"
-	"github.com/dockchains/dockchain/node/cache/share"
 	"github.com/dockchains/dockchain/node/cache/signatures"
 	"github.com/dockchains/dockchain/node/cache/site"
 	"github.com/dockchains/dockchain/node/cache/tags"
@@ -120,28 +119,6 @@ func (n *Network) buildMirror() (err error) {
 	if err := n.Puller.Migrate(wasStrict); err != nil { // a full disk must not stop the node
 		n.serviceLog.Warn("cannot convert the cache of an earlier version; the next start tries again", "err", err)
 	}
-	n.Sharer = share.New(share.Deps{
-		Me:          n.Me,
-		Store:       n.Store,
-		Blobs:       n.Blobs,
-		Layers:      n.Layers,
-		Ledger:      n.Ledger,
-		Clock:       n.Clock,
-		Net:         n.remote.Net,
-		Registries:  n.remote.Registries,
-		Transfers:   n.Transfers,
-		Catalog:     n.Catalog,
-		Signer:      n.Signer,
-		Inventory:   n.Inventory,
-		Content:     n.Content,
-		LocalImages: n.LocalImages,
-		Seeder:      n.Seeder,
-		Fetcher:     n.Fetcher,
-		Publisher:   n.Publisher,
-		Pulled:      n.Pulled,
-		Puller:      n.Puller,
-		Client:      n.RegistryClient,
-	}, n.serviceLog)
 	n.SignatureFinder = signatures.NewFinder(signatures.FinderDeps{
 		Store:      n.Store,
 		Clock:      n.Clock,

@@ -213,6 +213,7 @@ func (n *Network) steps() []func() error {
 		n.buildMirror,
 		n.buildCache,
 		n.buildTrustPolicy,
+		n.buildSharer,
 		n.buildClaims,
 		n.buildCacheJobs,
 		n.buildPulls,

@@ -153,7 +153,7 @@ func (s *Service) Download(
 		s.deps.OnKept(ctx, ref.Name(), d, opts.Progress)
 	}
 	if err == nil && opts.obeysOwners() { // as after a fetch
-		err = s.deps.Owners.CheckOwner(ctx, ref.String(), d, "")
+		err = s.CheckOwner(ctx, ref, d)
 	}
 	return err
 }

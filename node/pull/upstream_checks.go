@@ -5,11 +5,14 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
+	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -41,6 +44,11 @@ func (a upstreamApprover) Approve(ctx context.Context, root image.Descriptor) er
 		return nil
 	}
 	return a.service.deps.Owners.CheckOwner(ctx, a.target, root.Digest, "")
+}
+
+// CheckOwner applies the last of those checks to the image d of ref, for callers that download nothing.
+func (s *Service) CheckOwner(ctx context.Context, ref upstream.Ref, d digest.Digest) error {
+	return s.deps.Owners.CheckOwner(ctx, ref.String(), d, "")
 }
 
 // checkUpstream returns those checks for a download of target. They also fail if the registry has just turned out to be

@@ -1,6 +1,7 @@
 package access
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -64,6 +65,36 @@ func wantRevoked(t *sim.T, m *world.Member, name string) {
 	_, err = m.API().Pin(t.Context(), api.PinRequest{Target: name}, nil)
 	wantError(t, "pin "+name, err, api.ErrRejected, revocationReason)
 	m.Pull(name).WantStatus(http.StatusForbidden)
+}
+
+// These ways need no download, or do not pull.
+func TestOwnersRevocationCoversStoredImages(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		l := newNamespaceLab(t)
+		bad, stick := l.ship("app:1", small(1)), "oci:"+t.TempDir()
+		l.bob.Pull(bad.Name).WantImage(bad)
+		export := api.StickExportRequest{Export: stick, Targets: []api.StickTarget{{Name: bad.Name}}}
+		if _, err := l.bob.API().ExportStick(t.Context(), export, nil); err != nil {
+			t.Fatal(err)
+		}
+		revoke(t, l.Author, bad.Root.Digest.String())
+		l.readLog()
+
+		for _, req := range []api.PinRequest{
+			{Target: bad.Name, NoFetch: true},
+			{Target: bad.ByDigest(), NoFetch: true},
+			{Target: bad.Name, NoFetch: true, Follow: true},
+		} {
+			_, err := l.bob.API().Pin(t.Context(), req, nil)
+			wantError(t, fmt.Sprintf("Pin(%+v)", req), err, api.ErrRejected, revocationReason)
+		}
+		_, err := l.bob.API().Share(t.Context(), api.ShareRequest{Name: bad.Name}, nil)
+		wantError(t, "share", err, api.ErrRejected, revocationReason)
+		got, err := l.bob.API().ImportStick(t.Context(), api.StickImportRequest{Source: stick}, nil)
+		if err != nil || len(got.Images) != 1 || !strings.Contains(got.Images[0].Error, revocationReason) {
+			t.Errorf("ImportStick() = %+v, %v; want the image refused as revoked", got, err)
+		}
+	})
 }
 
 func TestOwnersRevocationsNeedNoRule(t *testing.T) {

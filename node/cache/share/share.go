@@ -53,6 +53,9 @@ func (s *Sharer) share(ctx context.Context, ref upstream.Ref, req api.ShareReque
 	if err != nil {
 		return api.SharedImage{}, err
 	}
+	if err := s.deps.Owners.CheckOwner(ctx, ref.String(), t.img.Root.Digest, root.Digest); err != nil {
+		return api.SharedImage{}, err
+	}
 	if err := b.downloadAll(ctx, t.img); err != nil {
 		return api.SharedImage{}, fmt.Errorf("fetching %s: %w", ref, api.SpaceError(err))
 	}

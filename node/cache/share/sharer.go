@@ -48,6 +48,12 @@ type Deps struct {
 	Pulled      *pulled.Index
 	Puller      *mirror.Puller
 	Client      *mirror.Client
+	Owners      ownerCheck
+}
+
+// An ownerCheck refuses the images that the owner of their name has revoked. trustpolicy.Approver implements it.
+type ownerCheck interface {
+	CheckOwner(ctx context.Context, target string, d, parent digest.Digest) error
 }
 
 // These are the methods of package seed that this package uses.

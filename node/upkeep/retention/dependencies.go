@@ -72,6 +72,7 @@ type pullService interface {
 	Fetch(context.Context, api.FetchRequest, pull.Options) (api.Fetched, error)
 	Pull(context.Context, transfers.PullRequest, pull.Options) (transfers.Pulled, error)
 	Download(ctx context.Context, ref upstream.Ref, d digest.Digest, platform string, opts pull.Options) error
+	CheckOwner(context.Context, upstream.Ref, digest.Digest) error
 }
 
 // A blobReader reads local blobs of up to limit bytes.

@@ -73,3 +73,5 @@ func (f *fakeFetcher) Download(ctx context.Context, _ upstream.Ref, d digest.Dig
 	_, err := f.Fetch(ctx, api.FetchRequest{Target: d.String()}, o)
 	return err
 }
+
+func (*fakeFetcher) CheckOwner(context.Context, upstream.Ref, digest.Digest) error { return nil }

@@ -85,7 +85,7 @@ func (pn *Pinner) pinUpstream(
 	rec.Digest = root
 	name, sharers := pn.sharedAs(req.Target)
 	if here, ok := pn.findLocalShared(rec, name, sharers); ok && here.Digest == root && rec.platforms == nil {
-		return here, nil
+		return here, pn.deps.Pulls.CheckOwner(ctx, ref, root)
 	}
 	if rec, err = pn.completePin(ctx, ref, rec, req.NoFetch, report); err != nil {
 		return rec, cmp.Or(context.Cause(ctx), err)
@@ -103,8 +103,11 @@ func (pn *Pinner) pinShared(
 	if len(sharers) == 0 {
 		return rec, false, nil
 	}
-	if here, ok := pn.findLocalShared(rec, ref, sharers); ok || req.NoFetch {
-		return here, ok, nil
+	if here, ok := pn.findLocalShared(rec, ref, sharers); ok {
+		return here, true, pn.deps.Pulls.CheckOwner(ctx, ref, here.Digest)
+	}
+	if req.NoFetch {
+		return rec, false, nil
 	}
 	rec, err = pn.pinFetched(ctx, rec, api.PinRequest{Target: ref.String(), Timeout: req.Timeout}, report)
 	return rec, true, err

@@ -48,13 +48,17 @@ func (pn *Pinner) resolveUpstream(ctx context.Context, ref upstream.Ref, noFetch
 }
 
 // completePin downloads what is missing of rec, an image in ref's repository, and fills in its platforms and size. It
-// fails unless all of that is on the disk afterwards. With noFetch it only checks.
+// fails unless all of that is on the disk afterwards. With noFetch it only checks. It refuses an image that the owner of
+// its name has revoked.
 //
 // If rec names no platform, completePin pins this machine's platform. The image may lack that platform, or noFetch may
 // forbid downloading it. completePin then pins the platforms that are already complete on the disk.
 func (pn *Pinner) completePin(
 	ctx context.Context, ref upstream.Ref, rec pinRecord, noFetch bool, report func(api.Progress),
 ) (pinRecord, error) {
+	if err := pn.deps.Pulls.CheckOwner(ctx, ref, rec.Digest); err != nil {
+		return rec, err
+	}
 	if rec.platforms != nil {
 		return pn.completePlatforms(ctx, ref, rec, noFetch, report)
 	}

@@ -107,6 +107,10 @@ func TestNeighbourCountsInOutage(t *testing.T) {
 				fail(w.Registry)
 				client := site[1].Containerd().On(runtime.GOARCH)
 				client.Pull(app.ByDigest()).WantImage(app).WantWithin(6 * time.Second)
+				_, err := site[1].API().Endorse(t.Context(), api.EndorseRequest{Target: app.ByDigest()})
+				if !errors.Is(err, api.ErrUpstream) {
+					t.Errorf("endorsing on a neighbour's word gives %v, want the outage", err)
+				}
 				site[0].Stop()
 				time.Sleep(2 * time.Minute)
 				client.Pull(app.ByDigest()).WantImage(app).WantWithin(time.Second)

@@ -44,12 +44,12 @@ func (p *Puller) DigestOf(ctx context.Context, ref upstream.Ref) (digest.Digest,
 
 // DigestToSign resolves ref to its current digest, and never falls back to a stale result. Unlike [Puller.DigestOf], it
 // prefers the registry's own answer to that of a mirror, which may lag. If ref has a digest, it only checks that the
-// repository has it.
+// repository has it, for which nobody else's word counts.
 func (p *Puller) DigestToSign(ctx context.Context, ref upstream.Ref) (digest.Digest, error) {
 	if ref.Digest != "" {
 		ctx, cancel := context.WithTimeoutCause(ctx, digestLookupTimeout, errNoAnswer)
 		defer cancel()
-		return ref.Digest, p.CheckRepository(ctx, access.As(access.Local), ref)
+		return ref.Digest, p.confirmRepository(ctx, ref)
 	}
 	d, err := p.DigestOf(ctx, ref)
 	if err != nil {

@@ -67,13 +67,8 @@ func (p *Puller) CheckRepository(ctx context.Context, who access.Requester, ref 
 		isDown, err = p.askRepository(ctx, who, ref, findVoucher)
 	}
 	switch {
-	case err == nil:
-		return p.confirmStored(ref)
-	case !isDown && errors.Is(err, api.ErrNotFound):
-		p.saveAnswer(ref, false)
-		return err
-	case !isDown:
-		return err
+	case err == nil, !isDown:
+		return p.recordAnswer(ref, err)
 	case isVouched:
 		p.accept(ref, whileDown)
 		return nil
@@ -82,6 +77,31 @@ func (p *Puller) CheckRepository(ctx context.Context, who access.Requester, ref 
 	}
 	return fmt.Errorf("%w; so it is unknown whether %s has this image, and no neighbour or trusted share has it",
 		err, ref.Name())
+}
+
+// confirmRepository is [Puller.CheckRepository] for a signature, which outlasts an outage. It takes no voucher's word,
+// because a neighbour knows only that it has the digest, and not under which name.
+func (p *Puller) confirmRepository(ctx context.Context, ref upstream.Ref) error {
+	ref.Tag = ""
+	if p.isConfirmed(ctx, ref, p.withIndexes(ref)) {
+		return nil
+	}
+	isDown, err := p.askRepository(ctx, access.As(access.Local), ref, func(context.Context) bool { return false })
+	if isDown {
+		return fmt.Errorf("%w; so it is unknown whether %s has this image", err, ref.Name())
+	}
+	return p.recordAnswer(ref, err)
+}
+
+// recordAnswer saves err, the registry's decision on ref, and returns it.
+func (p *Puller) recordAnswer(ref upstream.Ref, err error) error {
+	if err == nil {
+		return p.confirmStored(ref)
+	}
+	if errors.Is(err, api.ErrNotFound) {
+		p.saveAnswer(ref, false)
+	}
+	return err
 }
 
 // ServesInOutage reports whether [Puller.CheckRepository] would accept ref without the registry and other nodes.
@@ -111,16 +131,22 @@ func (p *Puller) askRepository(
 	return isDown, err
 }
 
-// isInRepository reports whether the records show that ref's repository has the manifest, or an index that lists it.
-// The record of a pulled image does not show that by itself, because earlier versions wrote it for any digest.
+// isInRepository reports whether the manifest, or an index that lists it, is confirmed or was recently accepted.
 func (p *Puller) isInRepository(ctx context.Context, ref upstream.Ref) bool {
 	if p.cameFromRepository(ref) { // the usual case needs no database
 		return true
 	}
 	all := p.withIndexes(ref)
+	isAccepted := func(d digest.Digest) bool { return p.isAccepted(access.WithDigest(ref, d)) }
+	return slices.ContainsFunc(all, isAccepted) || p.isConfirmed(ctx, ref, all)
+}
+
+// isConfirmed reports whether the records show that ref's repository has one of all. The record of a pulled image does
+// not show that by itself, because earlier versions wrote it for any digest.
+func (p *Puller) isConfirmed(ctx context.Context, ref upstream.Ref, all []digest.Digest) bool {
 	isKnown := func(d digest.Digest) bool {
 		at := access.WithDigest(ref, d)
-		return p.cameFromRepository(at) || p.isAccepted(at) || p.deps.Pulled.IsConfirmed(at.Name(), d) ||
+		return p.cameFromRepository(at) || p.deps.Pulled.IsConfirmed(at.Name(), d) ||
 			p.IsImported(ctx, at, d) || p.isListedReferrer(at)
 	}
 	if slices.ContainsFunc(all, isKnown) {

@@ -70,7 +70,7 @@ func TestThirdPartyImage(t *testing.T) {
 		testnet.AwaitNil(t, "the list of pulls", func() error { // a client that comes late has a pull of its own
 			all, err := p.Node.Primary().Transfers.Pulls(t.Context(), api.PullsRequest{Limit: 50})
 			if err != nil || slices.ContainsFunc(all, func(r api.PullRecord) bool {
-				return r.State == api.PullDone && r.FromUpstream >= 3<<20 && r.FromPeers == 0 && strings.Contains(r.Why, "nobody has released")
+				return r.State == api.PullDone && r.FromUpstream >= 3<<20 && r.FromPeers == 0 && strings.Contains(r.Why, "has released or shared it")
 			}) {
 				return err
 			}
@@ -102,7 +102,7 @@ func TestThirdPartyImage(t *testing.T) {
 	})
 }
 
-// Layers that peers have are downloaded from them, and not from the registry.
+// The layers of a named author's release are downloaded from peers, and not from the registry.
 func TestThirdPartyLayersFromTheSwarm(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		o := fixture.NewOrigin(t)
@@ -112,6 +112,7 @@ func TestThirdPartyLayersFromTheSwarm(t *testing.T) {
 		net := testnet.New(t, 2).Start().Connect().AwaitPeers(1)
 		pub := net.Node(0).PublishLayout("app:1.0", l)
 		net.Node(1).AwaitSearch("app", pub.Digest)
+		fixture.SetAlias(t, net.Node(1), net.Node(0), "alice")
 		p, name := fixture.NewPuller(t, net.Node(1)), o.Host+"/org/app"
 		p.Pull(name + ":1.0")
 		p.WantAllBlobs(name, l)
@@ -120,7 +121,7 @@ func TestThirdPartyLayersFromTheSwarm(t *testing.T) {
 			t.Errorf("the registry sent %d bytes of a layer that a peer has", n)
 		}
 		p.AwaitRecord(name+":1.0", func(r api.PullRecord) bool { return r.FromPeers == size })
-		// Somebody released it: it is held now, and given to others.
+		// Alice released it: it is held now, and given to others.
 		testnet.Await(t, "the image to be held", func() bool {
 			s, err := net.Node(1).Primary().Status(t.Context())
 			return err == nil && s.Images == 1
@@ -144,6 +145,7 @@ func TestRegistryGoesOnWhereTheSwarmStops(t *testing.T) {
 		// With the default head start, the registry would replace the peer as too slow before it counts as stalled.
 		b.Configure(func(_ int, cfg *node.Config) { cfg.Pull.SwarmBudget = 20 * time.Second })
 		b.victim.Restart()
+		fixture.SetAlias(t, b.victim, b.publisher, "alice")
 		b.Cut(b.publisher, b.victim)
 		b.hostile.Connect(b.victim)
 		p, name := fixture.NewPuller(t, b.victim), o.Host+"/org/app"
@@ -245,7 +247,7 @@ func TestPeerMakesUpATorrentOfALayer(t *testing.T) {
 				})
 			}
 		}
-		// Peers elsewhere are asked only for what somebody is known to have released.
+		// Peers elsewhere are asked only for what a named author has released.
 		author := testnet.NewAuthor(t)
 		history := author.History()
 		history.Serve(hostile, history.Release(offer.Release))
@@ -257,6 +259,10 @@ func TestPeerMakesUpATorrentOfALayer(t *testing.T) {
 			}
 			return err
 		})
+		alias := api.Alias{Name: "alice", Author: string(author.ID)}
+		if err := net.Node(0).Primary().Actions.People.SetAlias(t.Context(), alias); err != nil {
+			t.Fatal(err)
+		}
 		p, name := fixture.NewPuller(t, net.Node(0)), o.Host+"/org/app"
 		p.Pull(name + ":1.0")
 		p.WantAllBlobs(name, l)

@@ -86,3 +86,6 @@ func (c *Catalog) Subscribe(callback func([]*ledger.Entry)) {
 func (c *Catalog) TrustedAuthors() []ledger.AuthorID {
 	return slices.Collect(maps.Keys(c.Shares.trusted()))
 }
+
+// IsTrusted reports whether author is among [Catalog.TrustedAuthors].
+func (c *Catalog) IsTrusted(author ledger.AuthorID) bool { return c.Shares.trusted()[author] }

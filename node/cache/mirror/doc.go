@@ -23,6 +23,7 @@
 //   - An outsider is a requester that is neither a client of the local registry nor a member, such as a guest who pulls
 //     over the internet.
 //   - The swarm is the peers that seed an image which an author has released or shared. Package seeders finds them.
+//     Authors whom the user has not named count only in an outage ([Puller.UsesStrangers]).
 //   - An origin records where a blob's bytes came from, and whether that took a login. Package access decides from a
 //     blob's origins who may read it. An open blob is one that its registry serves without a login.
 //   - To prove a stored blob is to show that the registry would give the requester the same bytes. A proof adds an

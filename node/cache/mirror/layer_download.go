@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"sync/atomic"
 
 	"github.com/opencontainers/go-digest"
 
+	"github.com/dockchains/dockchain/index"
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/cache/site"
@@ -249,10 +251,11 @@ func isUpstreamError(err error) bool {
 }
 
 // holdIfReleased starts seeding the images pulled under name that contain blob d, if they are now complete and an
-// author has released them.
+// author whom the user has named has released them. A stranger could release any image, to see who announces it.
 func (p *Puller) holdIfReleased(ctx context.Context, name string, d digest.Digest) {
 	for _, root := range p.deps.Pulled.ImagesWith(name, d) {
 		records, err := p.deps.Index.ByDigest(root.Digest)
+		records = slices.DeleteFunc(records, func(r index.Record) bool { return !p.deps.Catalog.IsTrusted(r.Author) })
 		if err != nil || len(records) == 0 {
 			continue
 		}

@@ -141,7 +141,7 @@ func (p *Puller) checkBlobs(
 	if ref.Digest != "" && p.available.has(root.Digest, p.deps.Clock.Now()) {
 		return nil
 	}
-	shared := len(p.publicImagesWith(name, root.Digest)) > 0
+	shared := len(p.publicImagesWith(ref, root.Digest, nil)) > 0
 	if unreachable && !shared && !p.HasBlob(root) && !p.neighboursHave(ctx, who, ref, root, site.AllNeighbours) {
 		return fmt.Errorf("%w: %s is not here", api.ErrUpstream, root.Digest)
 	}
@@ -239,11 +239,12 @@ func (p *Puller) probeLayer(
 			return nil
 		}
 	}
-	if p.neighboursHave(ctx, who, ref, l, site.AllNeighbours) || p.swarmHas(ctx, name, l, p.searchBudget(unreachable)) {
+	err = api.UpstreamError(err)
+	if p.neighboursHave(ctx, who, ref, l, site.AllNeighbours) || p.swarmHas(ctx, ref, l, err, p.searchBudget(unreachable)) {
 		return nil
 	}
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	return fmt.Errorf("%s: %w", l.Digest, api.UpstreamError(err))
+	return fmt.Errorf("%s: %w", l.Digest, err)
 }

@@ -17,25 +17,36 @@ import (
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
-// publicImagesWith returns the infohashes of the released or shared images that contain blob d. name is the repository
-// from which d was pulled. For privacy, peers outside the local network and site are asked only for blobs of such
-// images.
-func (p *Puller) publicImagesWith(name string, d digest.Digest) []metainfo.Infohash {
+// UsesStrangers reports whether a download from ref's registry may use the releases and shares of authors whom the user
+// has not named. That needs an outage or a rate limit, because anybody can share any image, and would then see who
+// pulls it. cause is the registry's last error in this download, or nil.
+func (p *Puller) UsesStrangers(ref upstream.Ref, cause error) bool {
+	return p.deps.Registries == nil || p.deps.Tags.IsFailing(ref) || tags.IsOutage(cause)
+}
+
+// publicImagesWith returns the infohashes of the released or shared images that contain blob d of ref's repository. For
+// privacy, peers outside the local network and site are asked only for blobs of such images. See [Puller.UsesStrangers]
+// for cause.
+func (p *Puller) publicImagesWith(ref upstream.Ref, d digest.Digest, cause error) []metainfo.Infohash {
+	name := ref.Name()
 	roots := append([]digest.Digest{d}, p.deps.Pulled.IndexesWith(name, d)...)
 	for _, m := range p.deps.Pulled.ManifestsWith(name, d) {
 		roots = append(append(roots, m.Digest), p.deps.Pulled.IndexesWith(name, m.Digest)...)
 	}
 	slices.Sort(roots[1:])
-	return p.deps.HolderFinder.Images(slices.Compact(roots)...)
+	return p.deps.HolderFinder.Images(p.UsesStrangers(ref, cause), slices.Compact(roots)...)
 }
 
-// fromHolders downloads a small blob from peers that seed one of the given images.
-func (p *Puller) fromHolders(ctx context.Context, name string, d digest.Digest, images []metainfo.Infohash) ([]byte, error) {
-	b, err := p.deps.HolderFinder.Blob(ctx, d, images)
-	if err == nil {
-		p.deps.Transfers.PullList.AddDocumentBytes(name, transfers.Sources{Peers: int64(len(b))})
+// fromHolders downloads ref's manifest or index from peers that seed one of the given images.
+func (p *Puller) fromHolders(ctx context.Context, ref upstream.Ref, images []metainfo.Infohash) (fetchedDocument, error) {
+	b, err := p.deps.HolderFinder.Blob(ctx, ref.Digest, images)
+	if err != nil {
+		return fetchedDocument{}, err
 	}
-	return b, err
+	p.deps.Transfers.PullList.AddDocumentBytes(ref.Name(), transfers.Sources{Peers: int64(len(b))})
+	doc := fetchedDocument{data: b, origin: p.swarmOrigin(ref)}
+	doc.Descriptor, err = describeDocument(ref.Digest, b)
+	return doc, err
 }
 
 // hedgeDelay is how long to wait for the registry before also requesting a manifest from peers.
@@ -50,7 +61,23 @@ func (p *Puller) isUnreachable(ref upstream.Ref) bool { return p.deps.Tags.IsUnr
 func (p *Puller) fetchDocumentHedged(
 	ctx context.Context, who access.Requester, ref upstream.Ref,
 ) (fetchedDocument, error) {
-	images := p.publicImagesWith(ref.Name(), ref.Digest)
+	images := p.publicImagesWith(ref, ref.Digest, nil)
+	doc, err := p.raceHolders(ctx, who, ref, images)
+	if !tags.IsOutage(err) {
+		return doc, err
+	}
+	if all := p.publicImagesWith(ref, ref.Digest, err); !slices.Equal(all, images) { // strangers count now
+		if doc, err := p.fromHolders(ctx, ref, all); err == nil {
+			return doc, nil
+		}
+	}
+	return doc, err
+}
+
+// raceHolders requests ref from the registry, and from the seeders of images once the registry is late or has failed.
+func (p *Puller) raceHolders(
+	ctx context.Context, who access.Requester, ref upstream.Ref, images []metainfo.Infohash,
+) (fetchedDocument, error) {
 	if len(images) == 0 {
 		return p.requestDocument(ctx, who, ref)
 	}
@@ -95,11 +122,7 @@ func (p *Puller) fetchDocumentHedged(
 			asking = true
 			waiting++
 			go func() {
-				b, err := p.fromHolders(ctx, ref.Name(), ref.Digest, images)
-				doc := fetchedDocument{data: b, origin: p.swarmOrigin(ref)}
-				if err == nil {
-					doc.Descriptor, err = describeDocument(ref.Digest, b)
-				}
+				doc, err := p.fromHolders(ctx, ref, images)
 				answers <- answer{doc, err, true}
 			}()
 		}

@@ -55,17 +55,19 @@ func (p *Puller) untilOtherSource(
 		if received = p.upstreamStats.bytes.Load(); received > before && !p.isUnreachable(ref) {
 			return false // the request may be queued behind other downloads
 		}
-		return p.neighboursStore(ctx, who, ref, d) || p.swarmHas(ctx, ref.Name(), d, fallbackBudget)
+		return p.neighboursStore(ctx, who, ref, d) || p.swarmHas(ctx, ref, d, tags.ErrRegistrySilent, fallbackBudget)
 	})
 }
 
-// swarmHas reports whether d, a blob of repository name, belongs to a public image and a peer offers it. budget limits
-// the search for a layer.
-func (p *Puller) swarmHas(ctx context.Context, name string, d image.Descriptor, budget time.Duration) bool {
+// swarmHas reports whether d, a blob of ref's repository, belongs to a public image and a peer offers it. cause is the
+// registry's error, or nil. budget limits the search for a layer.
+func (p *Puller) swarmHas(
+	ctx context.Context, ref upstream.Ref, d image.Descriptor, cause error, budget time.Duration,
+) bool {
 	if p.deps.Pause.Active() {
 		return false
 	}
-	swarms := p.publicImagesWith(name, d.Digest)
+	swarms := p.publicImagesWith(ref, d.Digest, cause)
 	if len(swarms) == 0 {
 		return false
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/cache/tags"
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/blobfetch"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
@@ -22,6 +23,7 @@ import (
 type registrySource struct {
 	download *blobSources
 	blob     atomic.Pointer[registryBlob]
+	lastErr  atomic.Pointer[error] // the result of the last request that was not canceled
 }
 
 func newRegistrySource(s *blobSources) *registrySource {
@@ -47,6 +49,9 @@ func (r *registrySource) Open(ctx context.Context, want blobfetch.Range) (blobfe
 		}
 	})
 	res, err := r.request(ctx, want)
+	if ctx.Err() == nil {
+		r.lastErr.Store(&err)
+	}
 	if err != nil {
 		return blobfetch.Stream{}, r.failure(err)
 	}
@@ -62,6 +67,14 @@ func (r *registrySource) Open(ctx context.Context, want blobfetch.Range) (blobfe
 	})
 	s.IgnoresRanges, s.Latency = res.isWhole, res.took
 	return s, nil
+}
+
+// lastFailure returns why a download has turned to its last resort. Unless a request has failed, no data is arriving.
+func (r *registrySource) lastFailure() error {
+	if err := r.lastErr.Load(); err != nil && *err != nil {
+		return api.UpstreamError(*err)
+	}
+	return tags.ErrRegistrySilent
 }
 
 // request returns the registry's response for the range want. If a layerProbe has already requested that range, it

@@ -60,8 +60,8 @@ func (f *swarmFinder) isInMemory() bool { return f.want == nil || f.want.IsInMem
 
 // find returns a source that downloads the blob from the swarm, or none if the swarm cannot or should not be used.
 // While the registry is up, the swarm is not asked for small blobs, for downloads through memory, or after it was too
-// slow or sent wrong content.
-func (f *swarmFinder) find(ctx context.Context, registryDown bool) []blobfetch.Source {
+// slow or sent wrong content. cause is the registry's last error, or nil.
+func (f *swarmFinder) find(ctx context.Context, registryDown bool, cause error) []blobfetch.Source {
 	p, isSmall := f.puller, f.desc.Size < seed.MinProvidedBlobSize
 	skip := func(why string) []blobfetch.Source {
 		f.Note(why)
@@ -78,9 +78,9 @@ func (f *swarmFinder) find(ctx context.Context, registryDown bool) []blobfetch.S
 	case !registryDown && isSmall:
 		return skip("strangers are not asked for small blobs")
 	}
-	swarms := p.publicImagesWith(f.ref.Name(), f.desc.Digest)
+	swarms := p.publicImagesWith(f.ref, f.desc.Digest, cause)
 	if len(swarms) == 0 {
-		return skip("nobody has released or shared it, so only neighbours are asked for it")
+		return skip("nobody whom you have named has released or shared it, so only neighbours are asked for it")
 	}
 	var err error
 	s := &swarmSource{finder: f}

@@ -85,7 +85,11 @@ func (s *blobSources) find(ctx context.Context, what blobfetch.Search, from int6
 		found = s.lastResort.Find(ctx, what, from)
 	}
 	if len(found) == 0 && s.swarm != nil && what != blobfetch.MoreHolders {
-		found = s.swarm.find(ctx, what == blobfetch.LastResort || s.puller.isUnreachable(s.ref))
+		var cause error
+		if what == blobfetch.LastResort {
+			cause = s.registry.lastFailure()
+		}
+		found = s.swarm.find(ctx, cause != nil || s.puller.isUnreachable(s.ref), cause)
 	}
 	for i, peer := range found {
 		if s.check != nil && !peer.Info().Trusted {

@@ -22,8 +22,9 @@ const (
 )
 
 // Images returns the infohashes of up to maxImages published or shared images whose manifest or index digest is in
-// roots. Among images shared from other registries, those of trusted authors come first.
-func (h *Finder) Images(roots ...digest.Digest) (images []metainfo.Infohash) {
+// roots. Among images shared from other registries, those of trusted authors come first. Authors whom the user has not
+// named count only if withStrangers is set.
+func (h *Finder) Images(withStrangers bool, roots ...digest.Digest) (images []metainfo.Infohash) {
 	add := func(infohash string) {
 		if ih, err := metainfo.ParseInfohash(infohash); err == nil && len(images) < maxImages && !slices.Contains(images, ih) {
 			images = append(images, ih)
@@ -36,7 +37,7 @@ func (h *Finder) Images(roots ...digest.Digest) (images []metainfo.Infohash) {
 			h.log.Debug("cannot look up an image's releases", "digest", root, "err", err)
 		}
 		for _, r := range releases {
-			if !confined[r.Author] {
+			if !confined[r.Author] && (withStrangers || h.deps.Catalog.IsTrusted(r.Author)) {
 				add(r.Infohash)
 			}
 		}
@@ -45,7 +46,9 @@ func (h *Finder) Images(roots ...digest.Digest) (images []metainfo.Infohash) {
 			h.log.Debug("cannot look up an image's sharers", "digest", root, "err", err)
 		}
 		for _, s := range sharers {
-			add(s.Infohash)
+			if withStrangers || s.Trusted {
+				add(s.Infohash)
+			}
 		}
 	}
 	return images

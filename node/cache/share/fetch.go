@@ -71,7 +71,9 @@ func (s *Sharer) Lookup(target string) (name SharedName, ok bool, err error) {
 }
 
 // FetchShared fetches an image from the nodes that share it, even if its registry no longer serves it. It falls back
-// to [Sharer.FetchUpstream] if nobody shares the image or the sharers time out.
+// to [Sharer.FetchUpstream] if nobody shares the image or the sharers time out. If only strangers share the image, the
+// registry comes first: see [mirror.Puller.UsesStrangers]. A digest that the registry lacks is the user's own choice
+// among their shares.
 func (s *Sharer) FetchShared(
 	ctx context.Context, name SharedName, req api.FetchRequest,
 	approve fetch.Approve, report func(api.Progress),
@@ -84,7 +86,8 @@ func (s *Sharer) FetchShared(
 		return got, err
 	}
 	root, registryUp := tag.root, tag.registryUp
-	shared, err := s.findShared(ref, root, req.Platform)
+	withStrangers := !registryUp || s.deps.Puller.UsesStrangers(ref, nil)
+	shared, err := s.findShared(ref, root, req.Platform, withStrangers)
 	if tag.old != "" { // this node or a member probably has the image, and the sharers may be offline
 		isShared := err == nil
 		got, err = s.FetchUpstream(ctx, ref, root, req, approve, report)
@@ -107,7 +110,18 @@ func (s *Sharer) FetchShared(
 	case !registryUp:
 		return got, err
 	}
-	return s.FetchUpstream(ctx, ref, root, req, approve, report)
+	got, err = s.FetchUpstream(ctx, ref, root, req, approve, report)
+	if err == nil || withStrangers {
+		return got, err
+	}
+	isChosen := ref.Digest != "" && (errors.Is(err, api.ErrNotFound) || errors.Is(err, api.ErrUpstreamDenied))
+	if !isChosen && !s.deps.Puller.UsesStrangers(ref, err) {
+		return got, err
+	}
+	if all, allErr := s.findShared(ref, root, req.Platform, true); allErr == nil {
+		return s.fromSharers(ctx, all, false, req, approve, report)
+	}
+	return got, err
 }
 
 // confirm asks ref's registry whether it has the image, so that clients can pull it under that name in an outage. The
@@ -210,8 +224,10 @@ func (s *Sharer) fromSharers(
 }
 
 // findShared returns the variants (one platform or all) in which authors share image root, smallest first. It omits
-// those that lack platform.
-func (s *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform string) (t []authorlog.Target, err error) {
+// those that lack platform, and those of authors whom the user has not named, unless withStrangers is set.
+func (s *Sharer) findShared(
+	ref upstream.Ref, root digest.Digest, platform string, withStrangers bool,
+) (t []authorlog.Target, err error) {
 	want := "linux/" + runtime.GOARCH
 	if platform != "" {
 		p, err := image.ParsePlatform(typed.Word(platform))
@@ -229,7 +245,8 @@ func (s *Sharer) findShared(ref upstream.Ref, root digest.Digest, platform strin
 	var have []string
 	for _, share := range all {
 		fits := len(share.Platforms) == 0 || slices.ContainsFunc(share.Platforms, func(p string) bool { return p == want || strings.HasPrefix(p, want+"/") })
-		if fits && !slices.ContainsFunc(fitting, func(f *ledger.Share) bool { return f.Infohash == share.Infohash }) {
+		counts := withStrangers || share.Trusted
+		if fits && counts && !slices.ContainsFunc(fitting, func(f *ledger.Share) bool { return f.Infohash == share.Infohash }) {
 			fitting = append(fitting, share.Share)
 		}
 		for _, p := range share.Platforms {

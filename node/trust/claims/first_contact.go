@@ -130,8 +130,7 @@ func (n *Names) runContact(ctx context.Context, key contactKey) error {
 }
 
 // contact checks the proof of domain, and fetches from there the log of the author whom it names. She will be confined,
-// unless the user has her images already. If she does not claim domain, it stays a registry, and her log goes again. With
-// that log, the node would take the registry's images for her releases, and seed them.
+// unless the user has her images already. If she does not claim domain, it stays a registry, and her log goes again.
 //
 // It fails unless the host has given a definite answer.
 func (n *Names) contact(ctx context.Context, domain string) error {

@@ -47,6 +47,7 @@ type releaseCatalog interface {
 type catalog interface {
 	nameResolver
 	releaseCatalog
+	IsTrusted(ledger.AuthorID) bool
 }
 
 // A shareIndex finds the authors who share an image of another registry. [authorlog.Shares] implements it.
@@ -85,6 +86,7 @@ type upstreamCache interface {
 	IsThirdParty(name string) bool
 	CachedTag(upstream.Ref) (pulled.TagRecord, bool)
 	CheckRepository(context.Context, access.Requester, upstream.Ref) error
+	UsesStrangers(ref upstream.Ref, cause error) bool
 	HasBlob(image.Descriptor) bool
 	IsImported(ctx context.Context, ref upstream.Ref, root digest.Digest) bool
 }

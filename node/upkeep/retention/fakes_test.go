@@ -108,6 +108,8 @@ type fakeCatalog struct {
 func (fakeCatalog) Normalize(text string) string          { return text }
 func (fakeCatalog) HostedName(name string) (string, bool) { return name, false }
 
+func (fakeCatalog) IsTrusted(ledger.AuthorID) bool { return false }
+
 func (fakeCatalog) FollowMoves(t authorlog.Target) (authorlog.Target, error) { return t, nil }
 func (c fakeCatalog) MovedTarget(s string) (authorlog.Target, error)         { return c.ParseTarget(s) }
 func (c fakeCatalog) Trusts(id ledger.AuthorID) (bool, error)                { return id == c.n.alice.ID, nil }

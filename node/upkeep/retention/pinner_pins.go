@@ -142,15 +142,19 @@ func (pn *Pinner) pinDigest(
 	if err != nil {
 		return rec, err
 	}
+	ref, isCached := pn.cachedAs(d, pulled.ImageKey)
 	for _, r := range releases {
 		target := pinRecord{Infohash: r.Infohash, Author: r.Author, Name: r.Repo + ":" + r.Tag, Size: r.Size}.target()
 		byLink := api.PinRequest{Target: target, NoFetch: req.NoFetch, Timeout: req.Timeout, Platform: req.Platform}
+		if isCached && !pn.deps.Catalog.IsTrusted(r.Author) { // a stranger can release any registry's image
+			byLink.NoFetch = true
+		}
 		if got, err := pn.findPin(ctx, byLink, report); err == nil {
 			got.nameAsRelease(authorlog.Target{Ref: image.Ref{Repo: r.Repo, Digest: d}})
 			return got, nil
 		}
 	}
-	if ref, ok := pn.cachedAs(d, pulled.ImageKey); ok {
+	if isCached {
 		req.Target = ref.String()
 		return pn.pinThirdParty(ctx, rec, req, report)
 	}

@@ -63,6 +63,11 @@ func (pn *Pinner) pinThirdParty(
 	// that the tag pointed to earlier.
 	if resolved {
 		req.Target = ref.Name() + "@" + got.Digest.String()
+		_, sharers := pn.sharedAs(req.Target)
+		isNamed := len(sharers) > 0 && sharers[0].Trusted
+		if !isNamed && ref.Digest == "" && !pn.deps.Puller.UsesStrangers(ref, err) {
+			return got, err
+		}
 	}
 	if shared, ok, serr := pn.pinShared(ctx, rec, req, report); ok && (serr == nil || !resolved) {
 		return shared, serr

@@ -34,6 +34,7 @@ func TestShareNames(t *testing.T) {
 			links[tag] = fixture.Share(t, a, api.ShareRequest{Name: name + tag, Platform: "linux/amd64"}).Magnet
 		}
 		fixture.AwaitLogApplied(t, b, a)
+		fixture.SetAlias(t, b, a, "alice")
 		for tag, link := range links {
 			for _, target := range []string{link, name + tag} {
 				if got := b.Fetch(target); got.Ref != name+tag || !isSaidIn(got.Verdict, "shares "+name+tag+" ") {

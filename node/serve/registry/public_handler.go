@@ -64,6 +64,10 @@ func (r *Registry) OtherAccounts(host string, refuse func(*http.Request) string)
 		switch {
 		case errors.Is(err, access.ErrNeedsLogin):
 			return newError(http.StatusForbidden, "DENIED", x.repo.name+" requires a login: "+refuse(x.req))
+		case errors.Is(err, errNotPublic) && isBlobCheck(x.req):
+			// skopeo would show no reason, because the response has no body. After a 404, it starts an upload, whose
+			// refusal has one.
+			return noBlob(x.last)
 		case errors.Is(err, errNoPull), errors.Is(err, errNotPublic):
 			return newError(http.StatusForbidden, "DENIED", refuse(x.req))
 		case mayBeOnlyPushed(x, err):
@@ -72,6 +76,12 @@ func (r *Registry) OtherAccounts(host string, refuse func(*http.Request) string)
 		return err
 	}
 	return r.public(&publicHandler{host: host, role: access.OtherAccount, explain: explain})
+}
+
+// isBlobCheck reports whether req asks if a blob exists, as a push does first.
+func isBlobCheck(req *http.Request) bool {
+	verb, _, _, _ := parsePath(req.URL.Path)
+	return req.Method == http.MethodHead && verb == "blobs"
 }
 
 // mayBeOnlyPushed reports whether err says that this node's author has not released the requested image. The answer

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/node/api"
 )
 
@@ -121,6 +123,7 @@ func TestOtherAccounts(t *testing.T) {
 	f.exchange.release(img, "me/app:1", "alice/app:1", "intranet.example/org/app:1")
 	f.push("me/app", "2", pushed)
 	f.push("app", "1", pushed)
+	pushedLayer := digest.FromString("only pushed").String()
 	const reason = "user carol may pull only public images"
 	handler := f.registry.OtherAccounts("", func(*http.Request) string { return reason })
 	server := httptest.NewServer(handler)
@@ -133,6 +136,10 @@ func TestOtherAccounts(t *testing.T) {
 		"GET /v2/alice/app/manifests/2":                404,
 		"GET /v2/me/app/manifests/sha256-" + img.digest.Encoded() + ".sig": 404,
 		"HEAD /v2/me/app/blobs/" + pushed.digest.String():                  404,
+		"HEAD /v2/app/blobs/" + pushedLayer:                                404, // so that a push goes on to the POST
+		"HEAD /v2/none/blobs/" + pushedLayer:                               404,
+		"GET /v2/app/blobs/" + pushedLayer:                                 403,
+		"POST /v2/app/blobs/uploads/":                                      403,
 		"GET /v2/me/app/manifests/2":                                       403,
 		"GET /v2/me/app/manifests/3":                                       403, // the same answer as for a pushed tag
 		"GET /v2/me/app/manifests/" + pushed.digest.String():               403,

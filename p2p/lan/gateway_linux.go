@@ -2,6 +2,7 @@ package lan
 
 import (
 	"io"
+	"net"
 	"net/netip"
 	"os"
 	"slices"
@@ -17,6 +18,31 @@ func HostOfContainer() (out []netip.Addr) {
 	for _, r := range defaultRoutes(table("/proc/net/route"), table("/proc/net/ipv6_route")) {
 		if isVeth(r.device) {
 			out = append(out, r.gateway)
+		}
+	}
+	return out
+}
+
+// PodmanForwarders returns this container's own addresses from which podman may forward the clients of published ports.
+// It is empty outside podman.
+//
+// Rootless podman's forwarder, rootlessport, connects from inside the container. It serves bridge networks, and
+// slirp4netns, whose interface is always tap0. The third kind of network, pasta, keeps the addresses of other machines,
+// and names its interface after the host's.
+func PodmanForwarders() (out []netip.Addr) {
+	if _, err := os.Stat("/run/.containerenv"); err != nil {
+		return nil
+	}
+	all, _ := net.Interfaces() // without the list, no address is a neighbour either
+	for _, i := range all {
+		if i.Name != "tap0" && !isVeth(i.Name) {
+			continue
+		}
+		addrs, _ := i.Addrs() // the interface may have disappeared
+		for _, a := range addrs {
+			if p, ok := prefixOf(a); ok {
+				out = append(out, p.Addr())
+			}
 		}
 	}
 	return out

@@ -34,7 +34,7 @@ func TestGatewayOfContainerIsNoNeighbour(t *testing.T) {
 	bridge := &net.IPNet{IP: net.IPv4(172, 17, 0, 2), Mask: net.CIDRMask(16, 32)}
 	n := &Neighbours{
 		Interfaces: func() ([]net.Addr, error) { return []net.Addr{bridge}, nil },
-		Hosts:      func() []netip.Addr { return []netip.Addr{netip.MustParseAddr("172.17.0.1")} },
+		Forwarders: func() []netip.Addr { return []netip.Addr{netip.MustParseAddr("172.17.0.1")} },
 	}
 	for addr, want := range map[string]bool{"172.17.0.1": false, "172.17.0.2": false, "172.17.0.3": true, "::ffff:172.17.0.1": false, "10.0.0.1": false} {
 		if got := n.Has(netip.MustParseAddr(addr)); got != want {

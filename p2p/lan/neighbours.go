@@ -18,8 +18,8 @@ import (
 type Neighbours struct {
 	// Interfaces returns the addresses of this machine, net.InterfaceAddrs by default.
 	Interfaces func() ([]net.Addr, error)
-	// Hosts returns the addresses of the container's host. Default: HostOfContainer.
-	Hosts func() []netip.Addr
+	// Forwarders returns the addresses that hide the clients of a container's published ports. Default: [Forwarders].
+	Forwarders func() []netip.Addr
 
 	mu        sync.Mutex
 	nets      []netip.Prefix
@@ -61,18 +61,22 @@ func (n *Neighbours) refresh() {
 		n.refreshed = now
 		var own []netip.Addr
 		n.nets, own = n.localNets()
-		if n.hosts = n.containerHosts(); len(n.hosts) > 0 {
+		n.hosts = n.forwarders()
+		if len(n.hosts) > 0 {
 			n.hosts = append(n.hosts, own...)
 		}
 	}
 }
 
-func (n *Neighbours) containerHosts() []netip.Addr {
-	if n.Hosts != nil {
-		return n.Hosts()
+func (n *Neighbours) forwarders() []netip.Addr {
+	if n.Forwarders != nil {
+		return n.Forwarders()
 	}
-	return HostOfContainer()
+	return Forwarders()
 }
+
+// Forwarders returns the addresses under which any client of this container's published ports may appear.
+func Forwarders() []netip.Addr { return append(HostOfContainer(), PodmanForwarders()...) }
 
 // localNets returns this machine's subnets and its addresses in them.
 func (n *Neighbours) localNets() (out []netip.Prefix, own []netip.Addr) {

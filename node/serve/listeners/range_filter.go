@@ -12,6 +12,7 @@ import (
 	"github.com/dockchains/dockchain/internal/sockets"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/serve/httpapi"
+	"github.com/dockchains/dockchain/p2p/lan"
 )
 
 // maxRefused limits how many distinct IP addresses of rejected registry clients are logged.
@@ -21,6 +22,7 @@ const maxRefused = 1000
 type RangeFilter struct {
 	ranges     Ranges
 	containers func() Ranges
+	forwarders func() []netip.Addr // this node's own addresses from which podman forwards any client
 	log        *slog.Logger
 
 	mu      sync.Mutex
@@ -29,19 +31,23 @@ type RangeFilter struct {
 
 // NewRangeFilter returns a RangeFilter that admits clients whose IP address is in ranges.
 func NewRangeFilter(stack sockets.Stack, ranges Ranges, log *slog.Logger) *RangeFilter {
-	return &RangeFilter{ranges: ranges, containers: sockets.SystemOnly(stack, containerNetworks), log: log}
+	return &RangeFilter{
+		ranges:     ranges,
+		containers: sockets.SystemOnly(stack, containerNetworks),
+		forwarders: sockets.SystemOnly(stack, lan.PodmanForwarders),
+		log:        log,
+	}
 }
 
 // Guard returns a handler that rejects web browsers and clients whose IP address is not allowed. It passes other
 // requests to next.
 func (f *RangeFilter) Guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		client, err := netip.ParseAddrPort(r.RemoteAddr)
+		client, _ := netip.ParseAddrPort(r.RemoteAddr) // an invalid address is not served
 		from := client.Addr().Unmap().WithZone("")
-		if err != nil || !f.isServed(r, from) {
+		if err := f.checkAddress(r, from); err != nil {
 			f.logRefusal(from)
-			httpapi.RefuseClient(w, fmt.Errorf("%w: this node does not serve %s; its owner can add that "+
-				"to the setting serve (--serve %[2]s), and run dockchain restart", api.ErrRefused, from))
+			httpapi.RefuseClient(w, err)
 			return
 		}
 		if isBrowser(r) {
@@ -61,12 +67,20 @@ func isBrowser(r *http.Request) bool {
 	})
 }
 
-func (f *RangeFilter) isServed(r *http.Request, from netip.Addr) bool {
-	if f.ranges.has(from) {
-		return true
-	}
+// checkAddress returns an error unless the client of r, with the address from, is served.
+func (f *RangeFilter) checkAddress(r *http.Request, from netip.Addr) error {
 	at, ok := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
-	return (ok && addrOf(at) == from) || f.containers().has(from)
+	isOwnAddress := ok && from.IsValid() && addrOf(at) == from
+	isHidden := isOwnAddress && slices.Contains(f.forwarders(), from)
+	switch {
+	case isHidden && !f.ranges.acceptsAnyoneAs(from):
+		return fmt.Errorf("%w: podman hides the addresses of this node's clients; its owner can run it with "+
+			"--network host, or serve everybody who reaches its port with --serve %s", api.ErrRefused, from)
+	case isOwnAddress, f.ranges.has(from), f.containers().has(from):
+		return nil
+	}
+	return fmt.Errorf("%w: this node does not serve %s; its owner can add that "+
+		"to the setting serve (--serve %[2]s), and run dockchain restart", api.ErrRefused, from)
 }
 
 // logRefusal logs that a client was rejected, at most once per IP address.

@@ -18,6 +18,7 @@ func TestRangeFilter(t *testing.T) {
 	o := &RangeFilter{
 		ranges: Ranges{netip.MustParsePrefix("10.9.9.0/24")}, log: slog.New(slog.NewTextHandler(&log, nil)),
 		containers: func() Ranges { return Ranges{netip.MustParsePrefix("172.17.0.0/16")} },
+		forwarders: func() []netip.Addr { return nil },
 	}
 	h := o.Guard(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	ask := func(from string, header ...string) int {
@@ -53,6 +54,32 @@ func TestRangeFilter(t *testing.T) {
 	for _, header := range []string{"Origin", "Sec-Fetch-Site", "Accept-Language"} {
 		if got := ask("10.9.9.2:1", header, "http://cache.example:5000"); got != 403 {
 			t.Errorf("a web page with %s gets %d", header, got)
+		}
+	}
+}
+
+// Rootless podman forwards every client from the container's own address.
+func TestRangeFilterBehindPodman(t *testing.T) {
+	t.Parallel()
+	own := netip.MustParseAddrPort("10.0.2.100:5000")
+	for serve, want := range map[string]int{"192.168.7.0/24": 403, "private": 403, "10.0.2.100": 200, "0.0.0.0/0": 200} {
+		ranges, err := ParseRanges([]string{serve}, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		f := &RangeFilter{
+			ranges:     ranges,
+			containers: func() Ranges { return nil },
+			forwarders: func() []netip.Addr { return []netip.Addr{own.Addr()} },
+			log:        slog.New(slog.DiscardHandler),
+		}
+		ctx := context.WithValue(t.Context(), http.LocalAddrContextKey, net.TCPAddrFromAddrPort(own))
+		req := httptest.NewRequestWithContext(ctx, "GET", "/v2/", http.NoBody)
+		req.RemoteAddr = "10.0.2.100:40000"
+		w := httptest.NewRecorder()
+		f.Guard(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})).ServeHTTP(w, req)
+		if w.Code != want {
+			t.Errorf("with --serve %s: %d %s, want %d", serve, w.Code, w.Body, want)
 		}
 	}
 }

@@ -54,6 +54,14 @@ func (r Ranges) has(a netip.Addr) bool {
 	return slices.ContainsFunc(r, func(p netip.Prefix) bool { return p.Contains(a) })
 }
 
+// acceptsAnyoneAs reports whether r admits all clients behind the address forwarder: it names that one address, or has
+// all addresses anyway. A network that merely contains it says nothing about those clients.
+func (r Ranges) acceptsAnyoneAs(forwarder netip.Addr) bool {
+	return slices.ContainsFunc(r, func(p netip.Prefix) bool {
+		return p.Contains(forwarder) && (p.IsSingleIP() || p.Bits() == 0)
+	})
+}
+
 // isSite reports whether a is a private address within r.
 func (r Ranges) isSite(a netip.Addr) bool { return reach.Of(a) == reach.Site && r.has(a) }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/http"
 	"os"
-	"runtime"
 	"strings"
 
 	"github.com/dockchains/dockchain/node/serve/accounts"
@@ -20,7 +19,7 @@ func (n *Node) openAccounts() {
 	listed, _ := accounts.ParseList(c.LocalUsers) // Validate has checked it
 	listener := cmp.Or(n.registryListener, n.mirrorListener)
 	hasPasswords := c.RegistryHtpasswd != "" || c.RegistryReaders != ""
-	seesClients := runtime.GOOS == "linux" && c.Sockets == nil && !(c.OnlyThisMachine && listeners.InContainer())
+	seesClients := c.Sockets == nil && !(c.OnlyThisMachine && listeners.InContainer())
 	if listener == nil || hasPasswords || listed.HasAll() || !seesClients {
 		return
 	}

@@ -34,6 +34,24 @@ jobs:
           check-latest: true
       - run: ${{ matrix.command }}
 
+  # Only a Mac can check that its kernel lists sockets as the parser expects. macOS 27 hides those of other processes.
+  macos:
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-15, macos-26]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          check-latest: true
+      - run: CGO_ENABLED=0 go test ./node/serve/accounts/...
+
   lint:
     runs-on: ubuntu-24.04
     timeout-minutes: 60

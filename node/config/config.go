@@ -74,7 +74,8 @@ type Config struct {
 	LoginsFor string
 	// LocalUsers are further accounts of this machine that may push, and pull private and pushed images: names or
 	// numbers of users, groups as "@builders", or "all". Root, the node's user and the groups of GroupSocket and of
-	// Docker's socket always may. It has no effect if the registry requires a login, or off Linux. Default none.
+	// Docker's socket always may. It has no effect if the registry requires a login, or where the node cannot
+	// see who has connected. Default none.
 	LocalUsers []string
 	// OpenInOutage has repositories (HOST/REPO or PREFIX/*) whose cached images need no login while their registry is
 	// down. All members of the site gain access, and all clients that LoginsFor admits here or there. Default none.

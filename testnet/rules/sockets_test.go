@@ -35,7 +35,7 @@ var socketExceptions = []exception{
 	{"p2p/routes.go", `netroute`, "only on the operating system's stack"},
 	{"p2p/addr_hints.go", `net.Interfaces`, "only on the operating system's stack"},
 	{"node/serve/listeners/ranges.go", `InterfaceByName`, "only on the operating system's stack"},
-	{"node/serve/accounts", `unix.Socket`, "netlink, only on the operating system's stack"},
+	{"node/serve/accounts", `unix.Socket|ListenTCP`, "netlink and a self-test, only on the operating system's stack"},
 	{"p2p/tcp.go", `NewTCPTransport`, "replaces its dialler and listener"},
 	{"p2p/swarm/config.go", `ResolveTCPAddr`, "validates a listen address"},
 	{"node/serve/ports/socket.go", `ResolveIPAddr`, "compares listen addresses"},

@@ -1,8 +1,8 @@
 // Package accounts tells the accounts of this machine apart on the registry's loopback listeners.
 //
-// Every account can connect to a loopback port, and TCP carries no credentials. So the node asks Linux who owns the
-// client's socket, once for each connection. An account is admitted, with all rights of the node's owner, if it could
-// control the node anyway:
+// Every account can connect to a loopback port, and TCP carries no credentials. So the node asks Linux or macOS who
+// owns the client's socket, once for each connection. An account is admitted, with all rights of the node's owner, if
+// it could control the node anyway:
 //
 //   - root, and the node's own user;
 //   - the members of the group of the node's group socket, and of a Docker socket that root owns;

@@ -44,8 +44,8 @@ type socket struct {
 	uid, inode uint32
 }
 
-// NewGuard returns a Guard for the connections of this machine. listener is the address of a TCP listener, with which
-// it tests the lookup. It fails if the system cannot tell who owns a socket.
+// NewGuard returns a Guard for the connections of this machine. It tests the lookup, and fails if the
+// system cannot tell who owns a socket. listener is the address of a TCP listener, which the test uses on Linux.
 func NewGuard(policy Policy, listener net.Addr) (*Guard, error) {
 	sockets, err := openSocketTable(listener)
 	if err != nil {

@@ -40,6 +40,7 @@
 //	networks/NAME.layers  the layers seen in a private network, primary or secondary
 //	healed, unclaimed what was lost to damage, and the content that is kept since (package healing)
 //	db.required, blobs.state  whether db/ and blobs/ may be empty
+//	networks.required the secondary networks without which the node does not start (package datadir)
 //	invitations.left  the invitations that a start does not use again
 //	.restoring/       a backup that is being restored and is not in use yet
 package node

@@ -77,8 +77,17 @@ func (n *Node) openSecondary(name string) (_ secondary, err error) {
 	if err := n.syncBlocks(opened); err != nil {
 		return secondary{}, errors.Join(err, opened.Close())
 	}
+	n.requireNetworks()
 	opened.AcceptPeers()
 	return secondary{network: opened, handler: n.newHandler(opened)}, nil
+}
+
+// requireNetworks records that the node must not start without its present networks. A failure only warns, because a
+// node must work on a full disk.
+func (n *Node) requireNetworks() {
+	if err := datadir.RequireNetworks(n.cfg.Home); err != nil {
+		n.log.Warn("cannot record which networks the node needs; the next start tries again", "err", err)
+	}
 }
 
 // secondaryPorts returns the ports of the secondary networks, which may not be listening yet.

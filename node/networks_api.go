@@ -246,6 +246,9 @@ func (all networksAPI) Leave(ctx context.Context, req api.LeaveRequest) (api.Lef
 	case n == all.primary:
 		return out, n.RemoveImages(ctx)
 	default:
+		if err := datadir.ReleaseNetwork(all.cfg.Home, name); err != nil {
+			return out, err
+		}
 		invitation := filepath.Join(home, datadir.InvitationFile)
 		if err := errors.Join(all.networks.closeNetwork(name), os.Remove(invitation)); err != nil {
 			return out, err

@@ -32,6 +32,8 @@ type RepairReport struct {
 
 	// EmptyBlobs is the folder of the blobs, if this call has accepted that it lacks all kept images.
 	EmptyBlobs string `json:"empty_blobs,omitempty"`
+	// MissingNetworks are the folders of secondary networks, or networks/ itself, that this call has given up.
+	MissingNetworks []string `json:"missing_networks,omitempty"`
 }
 
 // Repair repairs the damaged databases in cfg.Home and its secondary networks, in place. The node must be stopped.
@@ -77,6 +79,10 @@ func repairNetwork(cfg Config, acceptDoubts bool, log *slog.Logger) (r RepairRep
 	}
 	err = whileOffline(cfg, log, func(n *network.Network) (err error) {
 		if r, err = repairReport(n); err != nil {
+			return err
+		}
+		r.MissingNetworks, err = datadir.AcceptNetworks(cfg.Home)
+		if err != nil {
 			return err
 		}
 		lacked, err := n.AcceptEmptyBlobs()

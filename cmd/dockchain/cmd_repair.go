@@ -34,7 +34,8 @@ func newRepairCommand(g *global) command {
 		Short: "Repair a damaged database, and list what is lost",
 		Long: `Repair the databases of a stopped node, in place. It keeps all images, all keys and every record
 that it can verify, and sets the damaged files aside. If it is interrupted, run it again. If
-nothing is damaged, it lists what the last repair has lost.
+nothing is damaged, it lists what the last repair has lost. It also lets the node start without a
+further network whose data is gone.
 
 The node gets lost entries of logs from its peers. dockchain restore FILE fills other gaps from a
 backup. If a loss may make the node serve what it had refused, such as a blocked image, the command
@@ -116,6 +117,10 @@ func repairLines(r node.RepairReport, areDoubtsAccepted bool) (lines []string) {
 	if r.EmptyBlobs != "" {
 		lines = append(lines, r.EmptyBlobs+" is empty, and the node now starts without its images. "+
 			"dockchain doctor names the lost ones.")
+	}
+	for _, folder := range r.MissingNetworks {
+		lines = append(lines, folder+" has no data, and the node now starts without it. "+
+			"If the lists of private layers are gone too, dockchain restore FILE brings them back.")
 	}
 	if r.SetAside != "" {
 		lines = append(lines, "The damaged files are in "+r.SetAside+". Delete them once all is well.")

@@ -78,6 +78,7 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 		from = f
 	}
 	all, _ := membership.NetworksIn(g.home)
+	primaryHome := g.home
 	isSecondary := g.network != "" && !datadir.IsNew(g.home) && len(all) > 0 && all[0].Name != g.network
 	if isSecondary {
 		if !api.IsMemberName(g.network) {
@@ -109,6 +110,9 @@ func runRestore(cmd *cobra.Command, g *global, o *restoreOptions, file string) e
 	if isSecondary && !pathExists(filepath.Join(g.home, datadir.InvitationFile)) {
 		err := fmt.Errorf("%s is not the backup of a private network such as %s; nothing was restored", file, g.network)
 		return errors.Join(err, datadir.Remove(g.home))
+	}
+	if err := datadir.RequireNetworks(primaryHome); err != nil {
+		g.warn("cannot record which networks the node needs; its next start tries again: %v", err)
 	}
 	r := restoreResult{Home: g.home, Asks: !o.nobodyElse, Summary: s}
 	if r.Settings, err = g.installConfig(); err != nil {

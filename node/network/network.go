@@ -121,7 +121,7 @@ type Process interface {
 type Options struct {
 	// Offline opens the data directory without peers, other registries and listeners.
 	Offline bool
-	// Recovering opens a data directory whose blobs/ is empty, for a repair.
+	// Recovering opens a data directory whose blobs/ is empty, or which lacks a secondary network, for a repair.
 	Recovering bool
 	// InvitedTo is the private network of an invitation that the node was started with, if that is another network.
 	InvitedTo string

@@ -38,6 +38,7 @@ func (n *Network) CheckReopen(next config.Config) ([]ports.Listener, error) {
 	return trial.Listeners(), errors.Join(
 		datadir.CheckComplete(next.Home),
 		datadir.CheckLinks(next.Home),
+		datadir.CheckNetworks(next.Home),
 		next.CheckGatewayAudience(),
 		n.checkGatewayNames(next.Gateway()),
 		trial.checkKeys(),

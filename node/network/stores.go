@@ -30,6 +30,9 @@ func (n *Network) openData() (err error) {
 	if err := datadir.CheckLinks(n.cfg.Home); err != nil {
 		return err
 	}
+	if err := n.checkNetworks(); err != nil {
+		return err
+	}
 	if err := n.healing().CheckMounted(); err != nil {
 		return err
 	}

@@ -14,8 +14,16 @@ import (
 )
 
 // A folder whose disk is not mounted looks empty. A node that started with it would take pushes that vanish once the
-// disk is mounted. So files outside db/ and blobs/ say whether these may be empty. A missing folder is no mount point:
-// the user has deleted it.
+// disk is mounted. So files outside db/, blobs/ and networks/ say whether these may be empty. A missing folder is no
+// mount point: the user has deleted it.
+
+// checkNetworks returns an error if a secondary network of this data directory is missing.
+func (n *Network) checkNetworks() error {
+	if n.opts.Recovering {
+		return nil
+	}
+	return datadir.CheckNetworks(n.cfg.Home)
+}
 
 // recordDatabaseUse keeps the marker for [healing.Dir.CheckMounted] current. Failures only warn, because a node must
 // work on a full disk.

@@ -70,8 +70,10 @@ func (d Dir) OnOpenError(err error) error {
 }
 
 // command returns a command line for this data directory.
-func (d Dir) command(words string) string {
-	home := d.home
+func (d Dir) command(words string) string { return Command(d.home, words) }
+
+// Command returns a command line for the data directory home.
+func Command(home, words string) string {
 	if strings.ContainsFunc(home, func(r rune) bool { return !unicode.In(r, unicode.L, unicode.N) && !strings.ContainsRune("/._-", r) }) {
 		home = "'" + strings.ReplaceAll(home, "'", `'\''`) + "'"
 	}

@@ -73,12 +73,13 @@ func mayHaveLostBlobs(ctx context.Context, file, passphrase string, s backup.Sum
 	for _, b := range s.Lost.Blobs {
 		isLost[b.Digest] = true
 	}
-	earlier, err := backup.ReadContent(archive, s.Author, nil, func(d digest.Digest, _ int64, _ io.Reader) error {
+	stopAtLost := func(d digest.Digest, _ int64, _ io.Reader) error {
 		if isLost[d] {
 			return errors.New("it has a lost blob")
 		}
 		return ctx.Err()
-	})
+	}
+	earlier, err := backup.ReadContent(archive, s.Author, backup.Visitor{Blob: stopAtLost})
 	isListCut := s.Lost.Count > len(s.Lost.Blobs)
 	return err != nil || (isListCut && earlier.Images && (earlier.Lost == nil || earlier.Lost.Sum != s.Lost.Sum))
 }

@@ -50,6 +50,10 @@ func (n *Network) Backup(ctx context.Context, w io.Writer, images api.BackupImag
 	if images == api.KeptImages {
 		replaceable = n.replaceablePins(ctx)
 	}
+	layerLists, err := n.layerListCopies()
+	if err != nil {
+		return fmt.Errorf("copying the lists of private layers: %w", err)
+	}
 	_, off := os.Stat(datadir.MainlineFile(n.cfg.Home))
 	return backup.Write(ctx, w, backup.Source{
 		About: backup.About{
@@ -67,6 +71,7 @@ func (n *Network) Backup(ctx context.Context, w io.Writer, images api.BackupImag
 		},
 		Home:   n.cfg.Home,
 		Config: n.cfg.File,
+		Extra:  layerLists,
 		Store:  n.Store,
 		Blobs:  n.Blobs,
 		Layers: n.Layers,

@@ -2,6 +2,7 @@ package network
 
 import (
 	"context"
+	"fmt"
 	"path/filepath"
 
 	"github.com/opencontainers/go-digest"
@@ -12,31 +13,53 @@ import (
 	"github.com/dockchains/dockchain/node/upkeep/datadir"
 )
 
-// layerList locates the file that lists the layer digests seen in this network. It returns the directory, which all
-// networks share, and the name of this network's list. The lists keep private layers from being published in another
-// network.
-func (n *Network) layerList() (dir, name string) {
+// layerLists locates the files that list the layers seen in private networks. All networks share their directory. The
+// lists keep private layers from being published in another network.
+func (n *Network) layerLists() leakcheck.Lists {
 	if datadir.IsSecondary(n.cfg.Home) {
-		return filepath.Split(filepath.Clean(n.cfg.Home))
+		return leakcheck.Lists{Dir: filepath.Dir(filepath.Clean(n.cfg.Home)), Own: filepath.Base(n.cfg.Home)}
 	}
-	return filepath.Join(n.cfg.Home, datadir.SecondaryDir), n.PrivateName()
+	return leakcheck.Lists{Dir: filepath.Join(n.cfg.Home, datadir.SecondaryDir), Own: n.PrivateName()}
 }
 
-// trackLayers records the layer digests of a private network, so that other networks can avoid publishing them.
+// mountedLayerLists is layerLists, but fails if their disk has gone since the start.
+func (n *Network) mountedLayerLists() (leakcheck.Lists, error) {
+	lists := n.layerLists()
+	return lists, datadir.CheckNetworks(filepath.Dir(lists.Dir))
+}
+
+// trackLayers takes over the lists of a restored backup. It then records the layer digests of a private network, so
+// that other networks can avoid publishing them.
 func (n *Network) trackLayers() error {
-	if n.private == nil {
-		return nil
+	lists := n.layerLists()
+	if err := lists.MergeRestored(n.cfg.Home); err != nil || n.private == nil {
+		return err
 	}
-	dir, name := n.layerList()
-	return leakcheck.Track(dir, name, n.Blobs, n.log)
+	return leakcheck.Track(lists.Dir, lists.Own, n.Blobs, n.log)
+}
+
+// layerListCopies returns the lists for a backup. That of the primary network has all, because the user may restore it
+// alone, and because a network that was left has no backup.
+func (n *Network) layerListCopies() (map[string][]byte, error) {
+	if datadir.IsSecondary(n.cfg.Home) {
+		return n.layerLists().Copies(false)
+	}
+	lists, err := n.mountedLayerLists()
+	if err != nil {
+		return nil, err
+	}
+	return lists.Copies(true)
 }
 
 // checkPrivateLayers checks that an image about to be published in this network leaks no layers of another private
 // network. root is the image's digest. allowed is a comma-separated list of layer digests that may be published
 // anyway.
 func (n *Network) checkPrivateLayers(ctx context.Context, root digest.Digest, allowed string) error {
-	dir, _ := n.layerList()
-	c := leakcheck.Checker{Dir: dir, Target: n.leakcheckNetwork()}
+	lists, err := n.mountedLayerLists()
+	if err != nil {
+		return fmt.Errorf("checking for private layers: %w", err)
+	}
+	c := leakcheck.Checker{Dir: lists.Dir, Target: n.leakcheckNetwork()}
 	for _, other := range n.process.OpenNetworks() {
 		if other != n {
 			c.Others = append(c.Others, other.leakcheckNetwork())
@@ -46,9 +69,8 @@ func (n *Network) checkPrivateLayers(ctx context.Context, root digest.Digest, al
 }
 
 func (n *Network) leakcheckNetwork() leakcheck.Network {
-	_, name := n.layerList()
 	return leakcheck.Network{
-		Name:       name,
+		Name:       n.layerLists().Own,
 		Private:    n.private != nil,
 		Blobs:      n.Blobs,
 		Layers:     storedLayers{n.Gates, n.Tars},

@@ -81,5 +81,6 @@ func (n *Network) RefillDeps() healing.RefillDeps {
 		KeptBlobs: func(ctx context.Context) (map[digest.Digest]string, error) {
 			return n.keptWithAttachments(ctx, nil)
 		},
+		MergeLayerList: n.layerLists().Merge,
 	}
 }

@@ -2,12 +2,7 @@ package leakcheck
 
 import (
 	"context"
-	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/opencontainers/go-digest"
 
@@ -76,28 +71,24 @@ func (c Checker) Check(ctx context.Context, root digest.Digest, allowed string) 
 
 // privateLayers returns the layers of the image root that are recorded for a private network other than c.Target.
 func (c Checker) privateLayers(root digest.Digest) (leaks []leak, _ error) {
-	entries, err := os.ReadDir(c.Dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
+	lists, err := listFiles(c.Dir)
+	if err != nil || len(lists) == 0 {
 		return nil, err
 	}
 	for i, l := range members.LayersOf(root, c.Target.Blobs.Path) {
 		leaks = append(leaks, leak{Layer: l, number: i + 1})
 	}
-	for _, e := range entries {
-		network, ok := strings.CutSuffix(e.Name(), layersSuffix)
-		if !ok || network == c.Target.Name {
+	for _, list := range lists {
+		if list.network == c.Target.Name {
 			continue
 		}
-		file, err := members.OpenLayerFile(filepath.Join(c.Dir, e.Name()))
+		file, err := members.OpenLayerFile(list.path)
 		if err != nil {
 			return nil, err
 		}
 		for i, l := range leaks {
-			if file.Has(l.Layer) {
-				leaks[i].networks = append(l.networks, network)
+			if file.Has(l.Layer) && !slices.Contains(l.networks, list.network) {
+				leaks[i].networks = append(l.networks, list.network)
 			}
 		}
 	}

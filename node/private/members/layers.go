@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 
@@ -84,12 +85,24 @@ func LayersOf(root digest.Digest, pathOf func(digest.Digest) string) (all []Laye
 }
 
 // LayerFile lists every layer ever seen in a private network, one digest per line. Entries stay after their images are
-// removed, because Docker still has the pulled layers.
+// removed, because Docker still has the pulled layers. An entry from a backup is the digest's hash.
 type LayerFile struct {
 	path string
 
 	mu    sync.Mutex
 	known map[digest.Digest]bool
+}
+
+// hashedPrefix starts an entry that is the hash of a digest. It recognizes the layer, but nobody can request that by it.
+const hashedPrefix = "hashed:"
+
+func hashedEntry(d digest.Digest) digest.Digest {
+	return digest.Digest(hashedPrefix + digest.FromString("dockchain private layer "+d.String()).Encoded())
+}
+
+func isHashedEntry(entry digest.Digest) bool {
+	hash, ok := strings.CutPrefix(entry.String(), hashedPrefix)
+	return ok && digest.SHA256.Validate(hash) == nil
 }
 
 // OpenLayerFile loads the list of a private network's layer digests from path. A missing file gives an empty list.
@@ -114,7 +127,37 @@ func OpenLayerFile(path string) (*LayerFile, error) {
 func (l *LayerFile) Has(layer Layer) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.known[layer.Digest] || l.known[layer.DiffID]
+	has := func(d digest.Digest) bool { return l.known[d] || l.known[hashedEntry(d)] }
+	return has(layer.Digest) || has(layer.DiffID)
+}
+
+// Hashes returns the sorted hashes of the listed digests.
+func (l *LayerFile) Hashes() (hashes []string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for entry := range l.known {
+		switch {
+		case isHashedEntry(entry):
+			hashes = append(hashes, entry.String())
+		case entry.Validate() == nil:
+			hashes = append(hashes, hashedEntry(entry).String())
+		}
+	}
+	slices.Sort(hashes)
+	return slices.Compact(hashes)
+}
+
+// AddHashes adds the result of another list's [LayerFile.Hashes]. It reports whether any of them was new.
+func (l *LayerFile) AddHashes(hashes []string) (isChanged bool, _ error) {
+	known := l.Hashes()
+	var added []digest.Digest
+	for _, hash := range hashes {
+		_, isKnown := slices.BinarySearch(known, hash)
+		if !isKnown && isHashedEntry(digest.Digest(hash)) {
+			added = append(added, digest.Digest(hash))
+		}
+	}
+	return len(added) > 0, l.add(added)
 }
 
 // Record adds to l the layers that the manifest or config at path refers to. size is that file's length in bytes.
@@ -128,11 +171,16 @@ func (l *LayerFile) Record(path string, size int64) error {
 	for _, layer := range doc.Layers {
 		named = append(named, layer.Digest)
 	}
+	return l.add(slices.DeleteFunc(named, func(d digest.Digest) bool { return d.Validate() != nil }))
+}
+
+// add appends the entries that are not listed yet.
+func (l *LayerFile) add(entries []digest.Digest) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var lines strings.Builder
-	for _, d := range named {
-		if !l.known[d] && d.Validate() == nil {
+	for _, d := range entries {
+		if !l.known[d] {
 			lines.WriteString("\n" + d.String()) // newline first, in case a crash truncated the last line
 		}
 	}
@@ -147,7 +195,7 @@ func (l *LayerFile) Record(path string, size int64) error {
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	for _, d := range named {
+	for _, d := range entries {
 		l.known[d] = true
 	}
 	return nil

@@ -275,5 +275,6 @@ func FuzzRecords(f *testing.F) {
 func ReadRecords(
 	r io.Reader, author string, use func(next func() (key string, value []byte, err error)) error,
 ) (Summary, error) {
-	return ReadContent(r, author, use, func(digest.Digest, int64, io.Reader) error { return nil })
+	skip := func(digest.Digest, int64, io.Reader) error { return nil }
+	return ReadContent(r, author, Visitor{Records: use, Blob: skip})
 }

@@ -34,6 +34,8 @@ type Source struct {
 	Blobs  *blobs.Store
 	Layers BlobSource // replaces Blobs, if some layers are stored elsewhere
 	Losses LossFinder // may be nil
+	// Extra has further files for author/, by their names in the archive.
+	Extra map[string][]byte
 	// Kept returns the blobs that may exist nowhere else. It is needed if About.WithoutCache is set.
 	Kept func(context.Context) (map[digest.Digest]bool, error)
 }
@@ -190,6 +192,7 @@ func (a *archiveWriter) files() (map[string][]byte, error) {
 		}
 		files[name] = b
 	}
+	maps.Copy(files, a.Extra)
 	return files, nil
 }
 

@@ -32,6 +32,8 @@ type RefillDeps struct {
 	KeptBlobs func(context.Context) (map[digest.Digest]string, error)
 	IsRemoved func(infohash string) bool
 	ReadMap   func(digest.Digest) (image.TorrentMap, error)
+	// MergeLayerList takes a file of the backup. It returns the network whose list of private layers has grown, or "".
+	MergeLayerList func(name string, content []byte) (network string, _ error)
 }
 
 type retention interface {
@@ -47,10 +49,11 @@ type Refill struct {
 	added []string
 	heads []ledger.Head // before
 	blobs blobRefill
+	lists []string // the networks whose lists of private layers have grown
 }
 
-// Refill adds the lost records and blobs that a backup has. The node must then be opened again. After an error, some may
-// have been added.
+// Refill adds the lost records, blobs and lists of private layers that a backup has. The node must then be opened
+// again. After an error, some may have been added.
 func (d Dir) Refill(ctx context.Context, deps RefillDeps, archive io.Reader) (r Refill, _ error) {
 	lost, err := loss.Read(d.path("db"))
 	if err != nil {
@@ -77,7 +80,15 @@ func (d Dir) Refill(ctx context.Context, deps RefillDeps, archive io.Reader) (r 
 	useBlob := func(blob digest.Digest, size int64, content io.Reader) error {
 		return r.blobs.offer(ctx, deps, blob, size, content)
 	}
-	r.Backup, err = backup.ReadContent(archive, string(authorkeys.In(d.home).ID()), useRecords, useBlob)
+	useFile := func(name string, content []byte) error {
+		network, err := deps.MergeLayerList(name, content)
+		if network != "" {
+			r.lists = append(r.lists, network)
+		}
+		return err
+	}
+	visitor := backup.Visitor{AuthorFile: useFile, Records: useRecords, Blob: useBlob}
+	r.Backup, err = backup.ReadContent(archive, string(authorkeys.In(d.home).ID()), visitor)
 	hasSameGaps := r.Backup.LostAt.Equal(lost.At)
 	if err == nil && lost.NeedsBackup() && !hasSameGaps {
 		lost.HasBackup = true
@@ -107,6 +118,9 @@ func (r Refill) Returned(db *store.Store) (lines []Line, _ error) {
 	}
 	for _, name := range slices.Compact(slices.Sorted(maps.Values(r.blobs.returned))) {
 		lines = append(lines, Line{Kind: "files of images", From: name, To: name})
+	}
+	for _, network := range slices.Compact(slices.Sorted(slices.Values(r.lists))) {
+		lines = append(lines, Line{Kind: "lists of private layers", From: network, To: network})
 	}
 	return lines, err
 }

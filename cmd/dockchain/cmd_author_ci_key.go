@@ -66,7 +66,7 @@ func runCIKey(ctx context.Context, g *global, c *api.Client) error {
 	if err != nil {
 		return fmt.Errorf("reading your key: %w", err)
 	}
-	g.ui.note("Keep this line secret. It signs as you until you run dockchain author rotate%s.", g.networkArgs())
+	g.ui.note("Keep this line secret. It signs as you until you run dockchain author rotate.")
 	value := map[string]string{"key": key, "keeper": synced.Keeper}
 	return g.ui.print(view{value: value, names: []string{key}, lines: []string{key}, noWrap: true})
 }

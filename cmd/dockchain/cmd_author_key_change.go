@@ -126,7 +126,7 @@ func (g *global) keyChangeAdvice(ctx context.Context, c *api.Client) []string {
 }
 
 func (g *global) ciKeysEnd() string {
-	return keyadvice.CIKeysEnd + g.commandLine("author ci-key"+g.networkArgs())
+	return keyadvice.CIKeysEnd + g.commandLine("author ci-key")
 }
 
 // noteProposalLimits warns that changing the author's keys with --propose appends only one log entry. Old copies of

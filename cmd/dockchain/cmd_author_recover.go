@@ -156,7 +156,7 @@ func (g *global) movedTagLines(all []api.MovedTag) (lines []string) {
 		lines = append(lines,
 			fmt.Sprintf("moved back: %s from %s%s to %s", t.Ref, t.From, where, t.To),
 			"  if that release was yours, publish it again"+explanation+":",
-			"  dockchain publish "+source+" --as "+t.Ref+g.networkArgs())
+			"  dockchain publish "+source+" --as "+t.Ref)
 		if t.WasRevoked {
 			lines = append(lines, "  the earlier release was revoked, so pulls of this tag fail until you publish it again")
 		}

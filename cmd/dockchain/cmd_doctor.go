@@ -130,7 +130,7 @@ func runDoctor(ctx context.Context, g *global, o *runOptions, samples int) error
 	lines = append(lines, checkPodmanEarly(ctx, p.EarlyClients)...)
 	lines = withMissingUnits(lines, sources.missingUnits(file))
 	for i, l := range lines {
-		lines[i].Mend = g.adaptHint(ctx, l.Mend)
+		lines[i].Mend = g.ui.inNetwork(g.adaptHint(ctx, l.Mend))
 	}
 	err := g.ui.print(doctorView(g.ui, lines))
 	g.noteService()

@@ -19,8 +19,8 @@ func (g *global) confirmEndorsement(comment string) error {
 	if !complaintRegexp().MatchString(comment) {
 		return nil
 	}
-	g.ui.note("dockchain: this endorses the image and raises its standing, whatever the comment says; "+
-		"to take it back: dockchain revoke DIGEST%s", g.networkArgs())
+	g.ui.note("dockchain: this endorses the image and raises its standing, whatever the comment says; " +
+		"to take it back: dockchain revoke DIGEST")
 	if !isTerminal(os.Stdin) {
 		return nil
 	}

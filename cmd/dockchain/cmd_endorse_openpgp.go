@@ -103,6 +103,6 @@ func (g *global) writeText(o endorseOptions, asked api.Said) error {
 	}
 	return g.ui.print(view{value: asked, names: []string{o.text}, lines: []string{
 		"sign it with gpg --detach-sign " + o.text + ", then add the signature:",
-		"dockchain endorse " + asked.Image + remarks + " --openpgp-signature " + o.text + ".sig" + g.networkArgs(),
+		"dockchain endorse " + asked.Image + remarks + " --openpgp-signature " + o.text + ".sig",
 	}})
 }

@@ -278,7 +278,7 @@ func printNoLongerKept(ctx context.Context, g *global, c *api.Client, before []s
 	if len(dropped) > 0 {
 		g.ui.note("No rule keeps %s any more, and this keeper may have the only copy. To prevent eviction, run:",
 			plural(len(dropped), "current release"))
-		g.ui.noteCommand(g.commandLine("pin " + strings.Join(dropped, " ") + g.networkArgs()))
+		g.ui.noteCommand(g.commandLine("pin " + strings.Join(dropped, " ")))
 	}
 	return nil
 }

@@ -167,7 +167,7 @@ func (g *global) noteStillValid(r api.Revoked) {
 		how = "as " + strings.ReplaceAll(r.ValidTags, ",", ", ")
 	}
 	g.ui.note("The same image stays valid %s. To revoke it under all names, for good:", how)
-	fmt.Fprintln(g.ui.err, "  dockchain revoke "+sanitize(r.ValidDigest)+g.networkArgs()) // a note would wrap it
+	g.ui.noteCommand("dockchain revoke " + r.ValidDigest)
 }
 
 func revokedView(r api.Revoked) view {

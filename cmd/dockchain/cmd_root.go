@@ -203,6 +203,7 @@ func (g *global) prepare(cmd *cobra.Command) error {
 		g.chooseNode()
 	}
 	g.ui.adaptHint = func(text string) string { return g.adaptHint(cmd.Context(), text) }
+	g.ui.network = func() string { return g.networkInHints(cmd.Context()) }
 	return nil // homeErr is deferred: version and help need no data directory
 }
 

@@ -120,8 +120,8 @@ func runUnshare(ctx context.Context, g *global, c *api.Client, names []string) e
 		}
 		for _, p := range pins.Pins {
 			if p.Digest == s.Digest || (p.Infohash != "" && strings.Contains(s.Magnet, p.Infohash)) {
-				g.ui.note("%s is also pinned, so others can still get it; to change that: dockchain unpin %s%s",
-					s.Name, p.Digest, g.networkArgs())
+				g.ui.note("%s is also pinned, so others can still get it; to change that: dockchain unpin %s",
+					s.Name, p.Digest)
 			}
 		}
 	}

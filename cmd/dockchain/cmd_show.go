@@ -73,7 +73,7 @@ func runShow(ctx context.Context, g *global, target string, files bool) error {
 		if isOnlyCached(res.Found) {
 			layers = layerSummary(ctx, c, res)
 		}
-		v := shownView(g.ui, res, layers, g.networkArgs())
+		v := shownView(g.ui, res, layers)
 		if res.Shared == nil && res.Cached == nil {
 			v = v.withAttachments(ctx, g.ui, c, res)
 		}
@@ -87,8 +87,8 @@ func runShow(ctx context.Context, g *global, target string, files bool) error {
 	})
 }
 
-func shownView(u *ui, s api.Shown, layers, networkArgs string) view {
-	v := view{value: s, names: []string{s.Ref}}
+func shownView(u *ui, s api.Shown, layers string) view {
+	v := view{value: s, names: []string{s.Ref}, verbatim: true}
 	add := func(name, value string) {
 		if value != "" {
 			v.rows = append(v.rows, []string{name, value})
@@ -115,7 +115,7 @@ func shownView(u *ui, s api.Shown, layers, networkArgs string) view {
 	}
 	add("built from", oneLine(s.BuiltFrom))
 	if s.Talk > 0 {
-		add("talk", plural(s.Talk, "thread")+": dockchain talk "+s.Ref+networkArgs)
+		add("talk", plural(s.Talk, "thread")+": "+u.inNetwork("dockchain talk "+s.Ref))
 	}
 	add("revoked", oneLine(s.Revoked))
 	if s.Readme != nil {

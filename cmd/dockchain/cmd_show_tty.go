@@ -55,7 +55,7 @@ func (v view) withTTYSummary(ctx context.Context, g *global, c *api.Client, s ap
 	})
 	switch {
 	case accepted && s.NoHolder && s.Shared == nil:
-		retry := g.commandLine("fetch " + s.Ref + " --detach" + g.networkArgs())
+		retry := g.commandLine("fetch " + s.Ref + " --detach")
 		v.ttyFooter = []ttyLine{{}, {tonePlain, "To keep trying:", ""}, {tonePlain, retry, ""}}
 	case accepted:
 		v.ttyFooter = []ttyLine{{}, {tonePlain, g.pullCommand(ctx, c, s), ""}}
@@ -68,7 +68,7 @@ func (v view) withTTYSummary(ctx context.Context, g *global, c *api.Client, s ap
 func (g *global) pullCommand(ctx context.Context, c *api.Client, s api.Shown) string {
 	status, err := c.Status(ctx)
 	if err != nil || status.Addresses.Registry == "" {
-		return g.commandLine("fetch " + s.Ref + " --load" + g.networkArgs())
+		return g.commandLine("fetch " + s.Ref + " --load")
 	}
 	ref := s.Ref
 	if n := status.Private; n != nil && !n.First && !isOnlyCached(s.Found) { // without it, ref is in the first network

@@ -89,6 +89,9 @@ func runStatus(ctx context.Context, g *global, o statusOptions) error {
 			show = statusSummaryView
 		}
 		v := show(g.ui, s)
+		for _, row := range v.rows { // they are the node's own words, and suggest fixes
+			row[1] = g.ui.inNetwork(row[1])
+		}
 		if fix := olderNodeFix(ctx, c); fix != "" {
 			v.value = olderStatus{Status: s, Older: true}
 			v.rows = append(v.rows, []string{"outdated", errOlderNode.Error() + "; " + g.adaptHint(ctx, fix)})

@@ -197,7 +197,7 @@ func showTalk(ctx context.Context, g *global, c *api.Client, name string, isRepo
 	if name == "" {
 		return g.ui.print(inboxView(g.ui, list))
 	}
-	err = g.ui.print(threadsView(list, name, g.networkArgs()))
+	err = g.ui.print(threadsView(list, name))
 	for _, th := range list.Threads {
 		if err == nil && hasUnread(th) {
 			_, err = c.Reply(ctx, th.ID, api.ReplyRequest{Read: true})

@@ -92,7 +92,7 @@ func quoteLines(th api.Thread, t api.TalkText) []string {
 	return append([]string{head}, quoteDocument("  ", t.Text)...)
 }
 
-func threadsView(list api.Threads, name, networkArgs string) view {
+func threadsView(list api.Threads, name string) view {
 	v := view{value: list, list: anyList(list.Threads), noWrap: true}
 	for _, th := range list.Threads {
 		v.names = append(v.names, th.ID[:shortThreadIDLen])
@@ -107,7 +107,7 @@ func threadsView(list api.Threads, name, networkArgs string) view {
 	case list.Elsewhere != "":
 		v.lines = append(v.lines, "its author takes questions at "+list.Elsewhere)
 	case len(list.Threads) == 0:
-		v.lines = []string{"nothing was said that you can see; to ask: dockchain talk " + name + " TEXT" + networkArgs}
+		v.lines = []string{"nothing was said that you can see; to ask: dockchain talk " + name + " TEXT"}
 	}
 	return v
 }

@@ -87,6 +87,6 @@ Both names then lead to your release.`,
 func (g *global) noteTagTakeover(name string) {
 	_, repo, _ := strings.Cut(name, "/")
 	g.ui.note("its tags remain the former owner's releases; to take one over:")
-	g.ui.note("  dockchain fetch %s:TAG%s", name, g.networkArgs())
-	g.ui.note("  dockchain publish blobs:DIGEST --as me/%s:TAG%s", repo, g.networkArgs())
+	g.ui.note("  dockchain fetch %s:TAG", name)
+	g.ui.note("  dockchain publish blobs:DIGEST --as me/%s:TAG", repo)
 }

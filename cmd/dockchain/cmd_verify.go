@@ -216,7 +216,8 @@ func verifiedView(u *ui, v api.Verified) view {
 	if v.Verdict.Accepted && !v.Local {
 		lines = append(lines, "this node has not downloaded all of the image: only the release was checked")
 	}
-	return view{value: v, names: []string{v.Ref}, lines: append(lines, foreignLines(v.Foreign)...), shortIDs: true}
+	lines = append(lines, foreignLines(v.Foreign)...)
+	return view{value: v, names: []string{v.Ref}, lines: lines, shortIDs: true, verbatim: true}
 }
 
 // copyCheckedLines states which copy of the image was hashed, because the node and Docker may have different images
@@ -246,7 +247,8 @@ func untrustedAuthorLines(u *ui, ref string, v ledger.Verdict) []string {
 			return nil
 		}
 	}
-	return []string{"nobody you trust vouches for this image, and anyone can use any name; to trust its author: dockchain trust add NAME AUTHOR"}
+	const warning = "nobody you trust vouches for this image, and anyone can use any name; to trust its author: "
+	return []string{warning + u.inNetwork("dockchain trust add NAME AUTHOR")}
 }
 
 // foreignLines returns a warning that an image has n non-distributable (foreign) layers, or nil if n is 0.

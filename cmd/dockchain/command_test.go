@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/spf13/pflag"
+
+	"github.com/dockchains/dockchain/node/api/commandhint"
 )
 
 // declaredCommands returns the commands by their names, such as "author show".
@@ -40,6 +42,21 @@ func TestEveryCommandIsDeclared(t *testing.T) {
 	for _, name := range names {
 		if _, ok := declared[name]; !ok {
 			t.Errorf("%s is not declared: add it with addSection, or with the method with of its parent", name)
+		}
+	}
+}
+
+func TestHintsNameTheNetworkOfEveryCommandInOne(t *testing.T) {
+	t.Parallel()
+	needNoNetwork := []string{"man", "version"}
+	for name, c := range declaredCommands(t) {
+		hint := "dockchain " + name
+		isAdapted := commandhint.InNetwork(hint, "acme") != hint
+		if c.scope == inDefaultNetwork && !isAdapted && !slices.Contains(needNoNetwork, name) {
+			t.Errorf("hints suggest %s without the network: add it to package commandhint", name)
+		}
+		if isAdapted && c.LocalNonPersistentFlags().Lookup("network") != nil {
+			t.Errorf("hints add --network to %s, whose own flag has another meaning", name)
 		}
 	}
 }

@@ -80,10 +80,15 @@ func (g *global) networks(ctx context.Context) []api.Network {
 	return all
 }
 
-// networkArgs returns the flag with which a suggested command works in this command's network, or "".
-func (g *global) networkArgs() string {
-	if g.network == "" {
+// networkInHints returns the network that suggested commands name, or "". They name the first network only if the user
+// has, or if another is the default. That flag would otherwise override the warnings before a public release.
+func (g *global) networkInHints(ctx context.Context) string {
+	isChosen := g.givenNetwork != "" || g.defaultNetwork() != ""
+	if g.network == "" || isChosen {
+		return g.network
+	}
+	if all := g.networks(ctx); len(all) > 0 && all[0].Name == g.network {
 		return ""
 	}
-	return " --network " + g.network
+	return g.network
 }

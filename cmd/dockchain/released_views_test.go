@@ -62,7 +62,7 @@ func fullViews(u *ui) map[string]view {
 		"search":           fullFor(u, searchView),
 		"setup":            setupView(filled[setup.Plan](), true),
 		"share":            full(sharedView),
-		"show":             fullFor(u, func(u *ui, s api.Shown) view { return shownView(u, s, "", "") }),
+		"show":             fullFor(u, func(u *ui, s api.Shown) view { return shownView(u, s, "") }),
 		"show RELEASE":     {value: shownRelease{filled[api.Shown](), filled[api.Attachments]()}},
 		"standing":         full(countedView),
 		"stats":            statsView(filled[[]api.RepositoryStats](), false),

@@ -18,6 +18,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/filetype"
 	"github.com/dockchains/dockchain/internal/units"
+	"github.com/dockchains/dockchain/node/api/commandhint"
 )
 
 // Formats of -o.
@@ -44,6 +45,7 @@ type ui struct {
 	now      func() time.Time
 
 	adaptHint func(string) string // see advice; may be nil
+	network   func() string       // see inNetwork; may be nil
 
 	progressDelay time.Duration // delay before progress bars appear
 	spinnerMu     sync.Mutex
@@ -75,6 +77,7 @@ type view struct {
 	ttyFooter []ttyLine // next step printed last on a terminal
 	shortIDs  bool      // abbreviate author and peer ids on a terminal, even without column titles
 	noWrap    bool      // do not wrap lines, because users copy them
+	verbatim  bool      // lines may have others' unmarked text, so no command in them is adapted
 	reason    string    // title of the column that explains each row, if it is not one of reasonColumns
 	dropFirst []string  // titles of columns that a narrow terminal drops before those of columnDropOrder
 }
@@ -104,7 +107,7 @@ func (u *ui) print(v view) error {
 			fmt.Fprintln(&b, sanitize(name))
 		}
 	default:
-		u.writeTable(&b, v)
+		u.writeTable(&b, u.withHintsInNetwork(v))
 	}
 	if _, err := u.out.Write(b.Bytes()); err != nil {
 		return fmt.Errorf("writing the output: %w", err)
@@ -216,13 +219,13 @@ func (u *ui) warnBehind(warnings ...string) {
 // noteCommand prints a command on stderr. It is never wrapped, so that it can be copied.
 func (u *ui) noteCommand(line string) {
 	u.stopSpinner()
-	fmt.Fprintln(u.err, "  "+sanitize(line))
+	fmt.Fprintln(u.err, "  "+sanitize(u.inNetwork(line)))
 }
 
 // printMarked prints mark in the colour t, followed by text, on stderr. It wraps long lines on a terminal.
 func (u *ui) printMarked(mark string, t tone, text string) {
 	u.stopSpinner()
-	text = sanitize(mark + text)
+	text = sanitize(mark + u.inNetwork(text))
 	if width := textWidth(u.err); terminalWidth(u.err) > 0 && displayWidth(text) > width {
 		words := strings.TrimLeft(text, " ")
 		text = strings.Join(wrapIndented(words, len(text)-len(words), width), "\n")
@@ -250,6 +253,30 @@ func (u *ui) advice(hint string) string {
 		return hint
 	}
 	return u.adaptHint(hint)
+}
+
+// inNetwork makes the commands that text suggests work in this command's network. All text on stderr passes through
+// it, and so do a view's lines and footer.
+func (u *ui) inNetwork(text string) string {
+	if u.network == nil || !strings.Contains(text, "dockchain ") {
+		return text
+	}
+	return commandhint.InNetwork(text, u.network())
+}
+
+// withHintsInNetwork applies inNetwork to the parts of v that suggest commands. Tables and quotations are data.
+func (u *ui) withHintsInNetwork(v view) view {
+	v.lines = slices.Clone(v.lines)
+	for i, line := range v.lines {
+		if !v.verbatim && !isQuoted(line) {
+			v.lines[i] = u.inNetwork(line)
+		}
+	}
+	v.ttyFooter = slices.Clone(v.ttyFooter)
+	for i := range v.ttyFooter {
+		v.ttyFooter[i].first = u.inNetwork(v.ttyFooter[i].first)
+	}
+	return v
 }
 
 // oneLine collapses all whitespace in s, including newlines, into single spaces.

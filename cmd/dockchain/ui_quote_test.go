@@ -26,9 +26,9 @@ func TestStrangersTextIsQuoted(t *testing.T) {
 		thread := api.Thread{ID: "123456", Texts: []api.TalkText{{ID: "123456", Text: text}}}
 		for name, v := range map[string]view{
 			"search": searchView(u, []api.Found{found}),
-			"show":   shownView(u, api.Shown{Found: found, Opinions: opinions}, "", ""),
+			"show":   shownView(u, api.Shown{Found: found, Opinions: opinions}, ""),
 			"verify": verifiedView(u, api.Verified{Opinions: opinions}),
-			"talk":   threadsView(api.Threads{Threads: []api.Thread{thread}}, "x/app", ""),
+			"talk":   threadsView(api.Threads{Threads: []api.Thread{thread}}, "x/app"),
 		} {
 			out.Reset()
 			if err := u.print(v); err != nil || !strings.Contains(out.String(), forged) {

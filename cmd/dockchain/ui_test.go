@@ -123,7 +123,7 @@ func goldenViews(u *ui) map[string]view {
 			Found: found, MediaType: "application/vnd.oci.image.index.v1+json", Entry: 4, LogSize: 9, Revoked: "entry 8 takes debian:12 back" + hostile,
 			Blobs:   []api.ShownBlob{{Digest: d, Size: 124_000_000, Infohash: "0123456789abcdef0123456789abcdef01234567", Local: true}},
 			Holders: []string{"12D3KooWA"},
-		}, "", ""),
+		}, ""),
 		"alias-add": aliasView(api.Alias{Name: "alice", Author: author}),
 		"alias-ls":  aliasesView([]api.Alias{{Name: "alice", Author: author}}),
 		"status": statusView(u, api.Status{

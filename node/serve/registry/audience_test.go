@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/dockchains/dockchain/node/api"
@@ -24,6 +25,21 @@ func TestPublishedPushNamesAudience(t *testing.T) {
 		}
 		if got := f.push("me/other", "1", img).header.Get("Warning"); got != "" {
 			t.Errorf("a push that stays local has the warning %s", got)
+		}
+	}
+}
+
+func TestHintNamesPrivateNetwork(t *testing.T) {
+	t.Parallel()
+	for prefix, want := range map[string]string{
+		"":     "push to me/NAME, and publish it with dockchain publish me/NAME",
+		"acme": "push to acme/me/NAME, and publish it with dockchain --network acme publish me/NAME",
+	} {
+		f := newFixture(t)
+		f.restart(func(c *Config) { c.Prefix = prefix })
+		got := f.want(f.do("DELETE", "/v2/alice/app/manifests/1", nil), 403)
+		if !strings.Contains(string(got.body), want) {
+			t.Errorf("got %s, want the hint %q", got.body, want)
 		}
 	}
 }

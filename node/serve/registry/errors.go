@@ -10,6 +10,7 @@ import (
 
 	"github.com/dockchains/dockchain/internal/sentinel"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/commandhint"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/serve/statusline"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -150,13 +151,14 @@ func (r *Registry) writeError(x *requestState, err error) {
 	if e.Status == http.StatusTooManyRequests {
 		x.w.Header().Set("Retry-After", x.retryAfter())
 	}
+	message := commandhint.InNetwork(e.Message, r.Prefix)
 	body, _ := json.Marshal(map[string]any{ // strings always encode
-		"errors": []map[string]any{{"code": e.Code, "message": e.Message, "detail": nil}},
+		"errors": []map[string]any{{"code": e.Code, "message": message, "detail": nil}},
 	})
 	x.w.Header().Set("Content-Type", "application/json")
 	x.w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	if status, ok := x.statusWithReason(e, err); ok {
-		if sent := statusline.Send(x.w.ResponseWriter, x.req, status, e.Message, x.w.stall); sent {
+		if sent := statusline.Send(x.w.ResponseWriter, x.req, status, message, x.w.stall); sent {
 			x.w.wroteHeader, x.w.status = true, status
 			return
 		}

@@ -201,7 +201,9 @@ func notAllowed(w http.ResponseWriter, e endpoint) *Error {
 // denied returns the error for a write to a read-only repository.
 func (r *Registry) denied(x *requestState) *Error {
 	first, _, _ := strings.Cut(expandOllamaName(r.withoutPrefix(x.repo.requested)), "/")
-	why := r.describeAlias(x.req.Context(), first) + ": push to me/NAME, and publish it with dockchain publish me/NAME"
+	own := strings.TrimPrefix(r.Prefix+"/me/NAME", "/")
+	why := r.describeAlias(x.req.Context(), first) + ": push to " + own +
+		", and publish it with dockchain publish me/NAME"
 	if x.repo.owner == ownUpstream {
 		why = first + " is another registry: push there; this one only reads from it"
 	}

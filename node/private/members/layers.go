@@ -93,7 +93,7 @@ type LayerFile struct {
 	known map[digest.Digest]bool
 }
 
-// hashedPrefix starts an entry that is the hash of a digest. It recognizes the layer, but nobody can request that by it.
+// hashedPrefix starts an entry that is the hash of a digest. It recognizes a layer, but cannot be used to request it.
 const hashedPrefix = "hashed:"
 
 func hashedEntry(d digest.Digest) digest.Digest {

@@ -41,15 +41,19 @@ func Find() (Place, error) {
 		return At(host)
 	}
 	name := os.Getenv("DOCKER_CONTEXT")
-	if name == "" {
+	isFromFile := name == ""
+	if isFromFile {
 		name = currentContext()
 	}
 	if name != "" && name != "default" {
 		p, err := contextEndpoint(name)
-		if err != nil {
+		// A job's config.json is often a copy, made for its logins. No docker command works if its context is missing,
+		// so none has built an image. But DOCKER_CONTEXT may be mistyped for this command alone.
+		hasNoEngine := isFromFile && errors.Is(err, fs.ErrNotExist)
+		if err != nil && !hasNoEngine {
 			return p, installedError{err}
 		}
-		return p, nil
+		return p, err
 	}
 	p, err := At(client.DefaultDockerHost)
 	p.Chosen = false

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"encoding/json"
+	"errors"
 	"net"
 	"os"
 	"path/filepath"
@@ -77,6 +78,18 @@ func TestFindAsDockerDoes(t *testing.T) {
 	t.Setenv("DOCKER_CONTEXT", "nowhere")
 	if p, err := Find(); err == nil || !p.Chosen || !strings.Contains(err.Error(), "nowhere") {
 		t.Errorf("a context that is not there: %+v, %v", p, err)
+	}
+}
+
+func TestUnknownCurrentContextIsNoEngine(t *testing.T) {
+	dir := settings(t)
+	write(t, filepath.Join(dir, "config.json"), map[string]string{"currentContext": "desktop-linux"})
+	if _, err := Open(t.Context()); !errors.Is(err, ErrNoEngine) || IsDown(err) {
+		t.Errorf("with an unknown context, Open = %v; want no Engine, and none that is down", err)
+	}
+	newContext(t, dir, "desktop-linux", "unix://"+filepath.Join(dir, "removed.sock"))
+	if _, err := Open(t.Context()); !IsDown(err) {
+		t.Errorf("with a stopped context, Open = %v; want an Engine that is down", err)
 	}
 }
 

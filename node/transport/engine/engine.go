@@ -90,8 +90,8 @@ type installedError struct{ error }
 func (e installedError) Unwrap() error { return e.error }
 
 // IsDown reports whether err, from [Open] or [Place.Open], leaves open that there is an Engine with images. Only a
-// missing socket or an unknown host shows that there is none, unless it is known to be installed. Docker Desktop and
-// rootless Docker remove their socket when they stop.
+// missing socket, an unknown host or an unknown context in config.json shows that there is none, unless it is known to
+// be installed. Docker Desktop and rootless Docker remove their socket when they stop.
 func IsDown(err error) bool {
 	if _, ok := errors.AsType[installedError](err); ok {
 		return true

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/dockchains/dockchain/internal/filesys"
+	"github.com/dockchains/dockchain/internal/units"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
@@ -115,7 +116,7 @@ func checkSpace(p *Patient, dir string, keepFree int64, suffix string) []Line {
 	if problem := health.Disk(dir, bytes, files, keepFree); problem != nil {
 		return problemLines("disk", problem)
 	}
-	return ok("disk", fmt.Sprintf("%d GB are free%s", bytes>>30, suffix))
+	return ok("disk", units.Bytes(int64(bytes))+" are free"+suffix)
 }
 
 // checkStore checks that the database can be opened and read.

@@ -40,3 +40,13 @@ func TestFileOfAClockThatWasAhead(t *testing.T) {
 		}
 	}
 }
+
+func TestFreeSpaceIsInDecimalUnits(t *testing.T) {
+	t.Parallel()
+	for free, want := range map[uint64]string{50e6: "50 MB", 500e6: "500 MB", 50e9: "50 GB", 2e12: "2 TB"} {
+		p := &Patient{Room: func(string) (uint64, uint64, error) { return free, 1 << 20, nil }}
+		if got := checkSpace(p, "data", 0, "")[0].Text; !strings.HasSuffix(got, want+" are free") {
+			t.Errorf("with %d free bytes, doctor says %q, want %s", free, got, want)
+		}
+	}
+}

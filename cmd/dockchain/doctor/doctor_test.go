@@ -152,7 +152,7 @@ func faults() map[string]fault {
 		}), "data", Fail, "remount,rw"},
 		"a full disk": {running(func(p *Patient, _ *fakeNode) {
 			p.Room = func(string) (uint64, uint64, error) { return 1 << 20, 1 << 20, nil }
-		}), "disk", Fail, "1 MB are free"},
+		}), "disk", Fail, "1.05 MB are free"},
 		"little room": {running(func(p *Patient, _ *fakeNode) {
 			p.Room = func(string) (uint64, uint64, error) { return 200 << 20, 1 << 20, nil }
 		}), "disk", Warn, "nearly full"},

@@ -39,12 +39,13 @@ func Disk(dir string, bytes, inodes uint64, keepFree int64) *Problem {
 	p := &Problem{Cause: "the disk of " + dir, Fix: FreeSpaceFix, Failed: true}
 	switch {
 	case bytes < minDiskBytes:
-		p.Text = fmt.Sprintf("the disk is full: %d MB are free", bytes>>20)
+		p.Text = fmt.Sprintf("the disk is full: %s are free", units.Bytes(int64(bytes)))
 	case inodes < minInodes:
 		p.Text = fmt.Sprintf("the file system has no room for more files: %d are left", inodes)
 		p.Cause = "its inodes are used up: df -i " + dir
 	case bytes < lowDiskBytes && (keepFree <= 0 || int64(bytes) < keepFree-keepFree/10):
-		p.Text, p.Failed = fmt.Sprintf("the disk is nearly full: %d MB are free", bytes>>20), false
+		p.Text = fmt.Sprintf("the disk is nearly full: %s are free", units.Bytes(int64(bytes)))
+		p.Failed = false
 	default:
 		return nil
 	}

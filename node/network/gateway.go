@@ -32,12 +32,11 @@ func (n *Network) prepareGateway() error {
 }
 
 // missingReleases returns the author's releases that belong on this disk but are not there. Those that her keeper has
-// confirmed are not missing. A gateway leaves all releases to its keeper. It misses one only if it has the author's own
-// keys, does not treat the repository as cache, and the keeper has said that it lacks the release too.
+// confirmed are not missing. A node with a key for CI misses none, because it leaves all releases to the keeper. A
+// gateway with the author's own keys misses one only if it does not treat the repository as cache, and the keeper has
+// said that it lacks the release too.
 func (n *Network) missingReleases(ctx context.Context) (*api.MissingReleases, error) {
-	patterns := n.cfg.Gateway()
-	isGateway := len(patterns) > 0
-	if isGateway && n.ciKey != nil {
+	if n.ciKey != nil {
 		return nil, nil
 	}
 	missing, err := n.StatusReader.MissingReleases(ctx, func(_, _ string) bool { return true })
@@ -53,6 +52,8 @@ func (n *Network) missingReleases(ctx context.Context) (*api.MissingReleases, er
 		isAtKeeper[t.Repo+":"+t.Tag] = t.IsAtKeeper
 		wasAsked[t.Repo+":"+t.Tag] = !t.KeeperAsked.IsZero()
 	}
+	patterns := n.cfg.Gateway()
+	isGateway := len(patterns) > 0
 	return n.StatusReader.MissingReleases(ctx, func(repo, tag string) bool {
 		isLeftToKeeper := isGateway && (patterns.Match(repo) || !wasAsked[repo+":"+tag])
 		return !isAtKeeper[repo+":"+tag] && !isLeftToKeeper

@@ -124,6 +124,19 @@ func TestReleasesAtKeeperAreNotMissing(t *testing.T) {
 	})
 }
 
+func TestNodeWithCIKeyMissesNoRelease(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		x := newTeam(t)
+		x.server.Follow(x.laptop, "*")
+		x.publish(x.laptop, "app:1", x.image(100))
+		job := x.w.Job(x.laptop.CIKey())
+		x.publish(job, "app:2", x.image(100)) // the job reads the laptop's entry first
+		if s, err := job.API().Status(t.Context()); err != nil || s.MissingReleases != nil {
+			t.Errorf("the status misses %+v, %v; want nothing", s.MissingReleases, err)
+		}
+	})
+}
+
 func TestSigningGatewayMissesWhatItsKeeperLacks(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		t.SetTimeout(time.Hour)

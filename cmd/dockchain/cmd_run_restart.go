@@ -79,7 +79,7 @@ func (r restarter) check(ctx context.Context) error {
 	}
 	next, err := r.sources.resolve(text)
 	if err != nil {
-		return r.sources.invalid(err)
+		return r.sources.invalid(err, text)
 	}
 	file, _ := decodeConfig(text) // resolve has accepted it
 	moves := r.ports.plan(ctx, next.node, file, listenersOf(r.options.node))

@@ -171,7 +171,7 @@ func (g *global) readConfig(named bool) (fileConfig, error) {
 		return c, fmt.Errorf("reading the configuration: %w", err)
 	}
 	if c, err = decodeConfig(text); err != nil {
-		return c, fmt.Errorf("reading the configuration: %s: %w", path, err)
+		return c, fmt.Errorf("reading the configuration: %s: %w", path, withMoveHint(err, path, text))
 	}
 	c.path = path
 	return c, nil

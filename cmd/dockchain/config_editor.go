@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/dockchains/dockchain/internal/tomlfile"
@@ -76,7 +77,8 @@ func (keys configKeys) parseChanges(args []string, expand func(configKey, string
 // verbatim is an expand function for parseChanges that changes nothing.
 func verbatim(_ configKey, value string) (string, error) { return value, nil }
 
-// apply returns text with the change c. A key that is already set keeps its place and its spelling.
+// apply returns text with the change c. A key that is already set keeps its place and its spelling, unless it is
+// misplaced.
 func (keys configKeys) apply(text string, c configChange) (string, error) {
 	doc, _, err := tomlfile.Read(text)
 	if err != nil {
@@ -85,6 +87,11 @@ func (keys configKeys) apply(text string, c configChange) (string, error) {
 	paths := keys.spellings(doc, c.key)
 	if len(paths) == 0 {
 		paths = [][]string{c.key.path}
+	}
+	for _, m := range keys.misplacedIn(doc) {
+		if slices.Equal(m.key.path, c.key.path) {
+			paths = append(paths, m.path)
+		}
 	}
 	for i, path := range paths {
 		if i == 0 && c.value != nil {
@@ -138,11 +145,11 @@ func (s configSources) save(ctx context.Context, changes []configChange) (change
 		f.secret = f.secret || (c.key.String() == "proxy" && strings.Contains(fmt.Sprint(c.value), "@"))
 	}
 	return f.update(ctx, func(text string) (string, error) {
-		text, err := s.edit(text, changes)
+		edited, err := s.edit(text, changes)
 		if err != nil {
-			return "", invalidSetting(errNotSaved, err)
+			return "", invalidSetting(errNotSaved, withMoveHint(err, s.File, text))
 		}
-		return text, nil
+		return edited, nil
 	})
 }
 
@@ -156,13 +163,13 @@ func (s configSources) validate() error {
 		return err
 	}
 	if _, err := s.resolve(text); err != nil {
-		return s.invalid(err)
+		return s.invalid(err, text)
 	}
 	return nil
 }
 
-func (s configSources) invalid(cause error) error {
-	return invalidSetting(errInvalidConfig, fmt.Errorf("%s: %w", s.File, cause))
+func (s configSources) invalid(cause error, text string) error {
+	return invalidSetting(errInvalidConfig, fmt.Errorf("%s: %w", s.File, withMoveHint(cause, s.File, text)))
 }
 
 // saveEffective saves KEY=VALUE pairs, unless a flag or a variable would override one of them.

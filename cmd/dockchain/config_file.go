@@ -41,7 +41,7 @@ func (f configFile) decode() (fileConfig, error) {
 	}
 	file, err := decodeConfig(text)
 	if err != nil {
-		return file, invalidSetting(errInvalidConfig, fmt.Errorf("%s: %w", f.path, err))
+		return file, invalidSetting(errInvalidConfig, fmt.Errorf("%s: %w", f.path, withMoveHint(err, f.path, text)))
 	}
 	return file, nil
 }

@@ -190,6 +190,12 @@ func (k configKey) placeholder() string {
 
 func (k configKey) isPath() bool { return k.placeholder() == "file" || k.placeholder() == "directory" }
 
+// isSecret reports whether value must not be printed as the value of k.
+func (k configKey) isSecret(value string) bool {
+	hasPassword := k.String() == "proxy" && strings.Contains(value, "@")
+	return hasPassword || rejectSecretInArgs([]string{value}) != nil
+}
+
 var usageDefaultRegexp = lazyregexp.New(`\(default:? ([^)]*)\)`)
 
 // defaultValue returns k's default. If only words can describe it, such as "in open networks", it returns those.

@@ -49,6 +49,9 @@ func hint(err error) string {
 	if errors.Is(err, errNotTOML) {
 		return "correct that line in a text editor"
 	}
+	if misplaced, ok := errors.AsType[misplacedKeyError](err); ok {
+		return misplaced.hint
+	}
 	var usage *usageError
 	if errors.As(err, &usage) && usage.command == "dockchain run" {
 		return "dockchain run --" + helpAllFlag

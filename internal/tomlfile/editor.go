@@ -24,7 +24,8 @@ func Set(text string, path []string, value any) (string, error) {
 	return editVerified(text, path, FormatValue(value))
 }
 
-// Delete returns text without the key or table at path. All comments and all other lines are kept.
+// Delete returns text without the key or table at path. All comments and all other lines are kept. If path leads into a
+// list of tables, the key is removed from each of them.
 func Delete(text string, path []string) (string, error) { return editVerified(text, path, "") }
 
 // editVerified is like edit, but parses the result to check that only the key at path has changed.
@@ -51,22 +52,35 @@ func editVerified(text string, path []string, value string) (string, error) {
 	return text, nil
 }
 
-// leaves returns a comparable form of each value in text that is not a table, by its dotted key.
+// leaves returns a comparable form of each value in text that is not a table, by its dotted key. In a list of tables,
+// the table's position follows the key, as in "rule.images.#0".
 func leaves(text string) (map[string]string, error) {
 	root, _, err := Read(text)
 	all := map[string]string{}
-	var walk func(path []string, v any)
-	walk = func(path []string, v any) {
-		table, ok := v.(map[string]any)
-		if !ok {
-			all[FormatKey(path)] = fmt.Sprintf("%#v", v)
-		}
-		for key, v := range table {
-			walk(append(path, key), v)
+	var walk func(path []string, position string, v any)
+	walk = func(path []string, position string, v any) {
+		table, isTable := v.(map[string]any)
+		list, _ := v.([]any)
+		switch {
+		case isTable:
+			for key, v := range table {
+				walk(append(path, key), position, v)
+			}
+		case slices.ContainsFunc(list, isTableValue):
+			for i, v := range list {
+				walk(path, fmt.Sprintf("%s.#%d", position, i), v)
+			}
+		default:
+			all[FormatKey(path)+position] = fmt.Sprintf("%#v", v)
 		}
 	}
-	walk(nil, root)
+	walk(nil, "", root)
 	return all, err
+}
+
+func isTableValue(v any) bool {
+	_, ok := v.(map[string]any)
+	return ok
 }
 
 // edit sets the key at path to value, which is TOML source, or deletes it if value is empty. If inline is true, text

@@ -30,6 +30,7 @@ var edits = []struct {
 	{"delete", "# c\na = 1 # d\nb = 2\n", "a", nil, "# c\n# d\nb = 2\n"},
 	{"delete a table", "[t] # c\na = 1\n[u]\n", "t", nil, "# c\n[u]\n"},
 	{"delete inline", "t = { a = 1 }\n", "t a", nil, "t = {}\n"},
+	{"delete in an array", "[[s]]\na = 1\nb = 2\n[[s]]\na = 3\n", "s a", nil, "[[s]]\nb = 2\n[[s]]\n"},
 	{"delete nothing", "b = 2", "a", nil, "b = 2"},
 }
 

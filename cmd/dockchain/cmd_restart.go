@@ -35,6 +35,9 @@ command returns when the node is ready. If no node is running, it starts one in 
 The node first checks its settings, the files that they name, its ports, keys and trust.toml. If it
 could not start with them, it keeps running, and the command fails.
 
+The node runs the program at the path that it was started with, and follows links again. If that is
+still an older program than this one, the command fails, and shows how to replace it.
+
 The node stays in its terminal or container, and keeps its flags and environment, which override
 the file. To drop those, use dockchain stop and start it again. The service is restarted through
 systemd, which needs sudo. A restart does not change the node's network, so --network must name one
@@ -112,6 +115,9 @@ func runRestart(ctx context.Context, g *global, dryRun bool) (err error) {
 		return err
 	}
 	g.warnCertificates(s, file)
+	if err := g.checkRestartedProgram(ctx, s); err != nil {
+		return err
+	}
 	res.Addresses, _ = g.runningAddresses(ctx)
 	defer g.noteMovedPorts()
 	line := "restarted the node of " + g.home

@@ -38,7 +38,7 @@ func runRun(ctx context.Context, g *global, o *runOptions) (err error) {
 	if detached {
 		env = append(env, readyPipeEnv+"="+noReadyPipe)
 	}
-	program, _ := os.Executable() // before an upgrade can rename it; a restart reports a missing program
+	program, build := programPath(os.Args[0]), ownProgram() // before an upgrade can replace the file
 	n, err := o.openNode(ctx, g)
 	if err != nil {
 		return err
@@ -50,7 +50,15 @@ func runRun(ctx context.Context, g *global, o *runOptions) (err error) {
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	s := g.runSources()
-	r := restarter{program: program, sources: s, named: g.namedConfig() != "", ports: g.portPolicy(s), node: n, options: o}
+	r := restarter{
+		program: program,
+		running: build,
+		sources: s,
+		named:   g.namedConfig() != "",
+		ports:   g.portPolicy(s),
+		node:    n,
+		options: o,
+	}
 	awaitRestart, err := r.serve(running, stop)
 	if err != nil {
 		return errors.Join(err, n.Close())

@@ -19,7 +19,8 @@ const programTimeout = 30 * time.Second
 
 // A restarter handles the control requests in the process of "dockchain run".
 type restarter struct {
-	program string
+	program string          // the path that a restart executes
+	running nodectl.Program // the build that runs now
 	sources configSources
 	named   bool // the user named the configuration file, so it must exist
 	ports   portPolicy
@@ -46,7 +47,7 @@ func (r restarter) handle(ctx context.Context, req nodectl.Request) nodectl.Resp
 	var err error
 	switch req.Op {
 	case nodectl.Describe:
-		return nodectl.Response{Sources: r.sources.Sources}
+		return nodectl.Response{Sources: r.sources.Sources, Program: r.running}
 	case nodectl.Check, nodectl.Restart:
 		if len(req.Save) > 0 {
 			err = r.sources.saveEffective(ctx, req.Save)
@@ -98,8 +99,10 @@ func (r restarter) check(ctx context.Context) error {
 func (r restarter) checkProgram(ctx context.Context, hasFile bool) error {
 	ctx, cancel := context.WithTimeout(ctx, programTimeout)
 	defer cancel()
-	cmd := exec.CommandContext(ctx, r.program, "version")
-	if cmd.Args[0] = os.Args[0]; hasFile {
+	// With the real data directory, the trial would wait for a response from this process, which is busy.
+	cmd := exec.CommandContext(ctx, r.program, "restart", "--dry-run", "--home", os.DevNull)
+	cmd.Args[0] = os.Args[0]
+	if hasFile {
 		cmd.Args = append(cmd.Args, "--config", r.sources.File)
 	}
 	out, err := cmd.CombinedOutput()

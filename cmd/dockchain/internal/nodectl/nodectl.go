@@ -24,7 +24,7 @@ import (
 
 // Values of Request.Op.
 const (
-	Describe = "describe" // return the process's Sources
+	Describe = "describe" // return the process's Sources and Program
 	Check    = "check"    // fail if the node would not start again
 	Restart  = "restart"  // check, then restart
 )
@@ -40,7 +40,14 @@ type Request struct {
 // A Response is the result of a Request.
 type Response struct {
 	Sources Sources  `json:"sources,omitzero"`
+	Program Program  `json:"program,omitzero"`
 	Failure *Failure `json:"failure,omitempty"`
+}
+
+// A Program identifies the build of dockchain that a process runs.
+type Program struct {
+	Version     string `json:"version"`
+	Fingerprint string `json:"fingerprint"` // distinguishes builds without a version; empty if the file is unreadable
 }
 
 // Sources are the inputs from which a node takes its settings.

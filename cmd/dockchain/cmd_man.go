@@ -32,7 +32,9 @@ include them.`,
 			})
 		},
 	}
-	return declare(cmd, inDefaultNetwork, signsNothing, traits{args: []nameKind{notAName}, complete: offerFiles})
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{
+		args: []nameKind{notAName}, complete: offerFiles, allowsBadConfig: true,
+	})
 }
 
 // writeManual writes a man page under dir for c and for each command and help topic below it. n is the number of

@@ -172,14 +172,20 @@ func (g *global) addFlags(f *pflag.FlagSet) {
 // prepare runs once before a command. It determines the settings from the command-line flags, the environment
 // variables and the configuration file.
 func (g *global) prepare(cmd *cobra.Command) error {
-	if g.configErr = g.resolveSettings(cmd); g.configErr != nil && !g.commands[cmd].allowsBadConfig {
+	g.configErr = g.resolveSettings(cmd)
+	if !slices.Contains(formats(), g.ui.format) {
+		err := fmt.Errorf("-o %s: use table, wide, json, jsonl or name", g.ui.format)
+		if cmd.Flags().Changed("output") {
+			return err
+		}
+		g.configErr = errors.Join(g.configErr, err)
+		g.ui.format = formatTable
+	}
+	if g.configErr != nil && !g.allowsBadConfig(cmd) {
 		return g.configErr
 	}
 	if err := g.expandPaths(cmd); err != nil {
 		return err
-	}
-	if !slices.Contains(formats(), g.ui.format) {
-		return fmt.Errorf("-o %s: use table, wide, json, jsonl or name", g.ui.format)
 	}
 	if !slices.Contains(colourModes(), g.ui.colour) {
 		return fmt.Errorf("--color %s: use auto, always or never", g.ui.colour)

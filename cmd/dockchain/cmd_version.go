@@ -15,7 +15,7 @@ func newVersionCommand(g *global) command {
 		Args:    cobra.NoArgs,
 		RunE:    func(*cobra.Command, []string) error { return g.ui.print(versionView()) },
 	}
-	return declare(cmd, inDefaultNetwork, signsNothing, traits{})
+	return declare(cmd, inDefaultNetwork, signsNothing, traits{allowsBadConfig: true})
 }
 
 type versionInfo struct {

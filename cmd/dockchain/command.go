@@ -147,5 +147,12 @@ func takeBuiltIn(parent *cobra.Command, name string) command {
 	for cmd.HasSubCommands() {
 		children = append(children, takeBuiltIn(cmd, cmd.Commands()[0].Name()))
 	}
-	return declare(cmd, onWholeNode, signsNothing, traits{args: []nameKind{notAName}}).with(children...)
+	t := traits{args: []nameKind{notAName}, allowsBadConfig: true}
+	return declare(cmd, onWholeNode, signsNothing, t).with(children...)
+}
+
+// allowsBadConfig reports whether cmd runs with an invalid configuration. Two commands do that have no traits: the
+// root, which prints the help, and the one that cobra adds for the shell's completion requests.
+func (g *global) allowsBadConfig(cmd *cobra.Command) bool {
+	return g.commands[cmd].allowsBadConfig || !cmd.HasParent() || cmd.Name() == cobra.ShellCompRequestCmd
 }

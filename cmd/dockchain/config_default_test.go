@@ -33,11 +33,11 @@ func TestUnreadableConfiguration(t *testing.T) {
 				t.Errorf("stderr is %q, want one warning about %s", stderr, path)
 			}
 
-			if code, _, stderr := executeIn(t.Context(), env, "version", "--config", path); code == 0 {
+			if code, _, stderr := executeIn(t.Context(), env, "restart", "--dry-run", "--config", path); code == 0 {
 				t.Errorf("--config: no error: %s", stderr)
 			}
 			env["DOCKCHAIN_CONFIG"] = path
-			if code, _, stderr := executeIn(t.Context(), env, "version"); code == 0 {
+			if code, _, stderr := executeIn(t.Context(), env, "restart", "--dry-run"); code == 0 {
 				t.Errorf("DOCKCHAIN_CONFIG: no error: %s", stderr)
 			}
 		})
@@ -58,7 +58,7 @@ func TestExistingConfigurationMustBeReadable(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer socket.Close()
-	code, _, stderr := executeIn(t.Context(), map[string]string{"XDG_CONFIG_HOME": dir}, "version")
+	code, _, stderr := executeIn(t.Context(), map[string]string{"XDG_CONFIG_HOME": dir}, "restart", "--dry-run")
 	if code == 0 || !strings.Contains(stderr, "config.toml") {
 		t.Errorf("exit code %d, want an error that names the file: %s", code, stderr)
 	}
@@ -68,7 +68,8 @@ func TestExistingConfigurationMustBeReadable(t *testing.T) {
 	if err := os.Symlink("unmounted", filepath.Join(home, "dockchain", "config.toml")); err != nil {
 		t.Fatal(err)
 	}
-	if code, _, _ := executeIn(t.Context(), map[string]string{"XDG_CONFIG_HOME": home}, "version"); code == 0 {
+	code, _, _ = executeIn(t.Context(), map[string]string{"XDG_CONFIG_HOME": home}, "restart", "--dry-run")
+	if code == 0 {
 		t.Error("a link to nowhere counts as no file")
 	}
 }
@@ -81,7 +82,37 @@ func TestDefaultConfiguration(t *testing.T) {
 		t.Errorf("no file: exit code %d: %s", code, stderr)
 	}
 	writeFile(t, filepath.Join(env["HOME"], ".config", "dockchain", "config.toml"), "no_such_key = 1\n")
-	if code, _, stderr := executeIn(t.Context(), env, "version"); code == 0 || !strings.Contains(stderr, "unknown key") {
+	code, _, stderr := executeIn(t.Context(), env, "restart", "--dry-run")
+	if code == 0 || !strings.Contains(stderr, "unknown key") {
 		t.Errorf("unknown key: exit code %d: %s", code, stderr)
+	}
+}
+
+func TestHelpNeedsNoValidConfiguration(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{"quota = 50GB\n", "no_such_key = 1\n", "output = 'xml'\n"} {
+		env := map[string]string{"HOME": t.TempDir()}
+		writeFile(t, filepath.Join(env["HOME"], ".config", "dockchain", "config.toml"), text)
+		for line, want := range map[string]string{
+			"":                        "publish",
+			"--help":                  "publish",
+			"--version":               version(),
+			"version":                 version(),
+			"help run":                "--mirror",
+			"help exit-codes":         "130",
+			"run --help":              "--mirror",
+			"completion bash":         "__complete",
+			"__complete pub":          "publish",
+			"__completeNoDesc run --": "--mirror",
+			"__complete config set m": "mirror",
+		} {
+			code, stdout, stderr := executeIn(t.Context(), env, append([]string{}, strings.Fields(line)...)...)
+			if code != 0 || !strings.Contains(stdout, want) {
+				t.Errorf("with %q, dockchain %s exits with %d, want 0 and %q: %s", text, line, code, want, stderr)
+			}
+		}
+		if code, _, _ := executeIn(t.Context(), env, "status"); code != 2 {
+			t.Errorf("with %q, status exits with %d, want 2", text, code)
+		}
 	}
 }

@@ -28,6 +28,10 @@ func configurationPage(t *testing.T) string {
 			"`DOCKCHAIN_CONFIG` names. It is TOML, and unknown keys are errors. [`dockchain run`](commands.md#dockchain-run)\n"+
 			"reads it when it starts. A complete example:",
 		fenced("toml", string(example)),
+		"`version`, `help`, `completion` and `man` also work if the file is invalid. "+
+			"In TOML, a key belongs to the table above\n"+
+			"it. If you have added one below a `[[table]]` by mistake, "+
+			"`config set` moves it, and `config unset` removes it.",
 		"The file must be readable. If its folder is out of reach, as when `HOME` belongs to another user, commands print\n"+
 			"a warning and continue without it.",
 		"Other commands use a key or variable only for a flag that means the same as that of `run`. For example, `registry`\n"+

@@ -50,7 +50,7 @@ func (n *Network) openBlobs() (err error) {
 	default:
 		n.mayLackBlobs = true
 	}
-	if n.Blobs, err = blobs.Open(home); err != nil {
+	if n.Blobs, err = blobs.OpenBeside(home, n.opts.Patches.Scratch()); err != nil {
 		return fmt.Errorf("opening the blob store: %w", err)
 	}
 	var first sync.Once

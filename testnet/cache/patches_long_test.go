@@ -50,7 +50,7 @@ func TestBadPatchCostsOnlyTime(t *testing.T) {
 				return io.NewSectionReader(bytes.NewReader(b), 0, int64(len(b)))
 			}
 			var other bytes.Buffer
-			x.must(nil, patch.Make(x.t.Context(), patch.Workspace{Dir: x.t.TempDir(), MaxBytes: 1 << 30}, &other, layer(1), layer(9)))
+			x.must(nil, patch.Make(x.t.Context(), patch.Workspace{Dir: x.t.TempDir()}, &other, layer(1), layer(9)))
 			x.server.Stop()
 			path := patchFiles(x.server, img)[0]
 			renamed := path[:strings.LastIndexByte(path, '-')+1] + digest.FromBytes(other.Bytes()).Encoded()

@@ -20,8 +20,6 @@ var (
 	ErrUnrelated = errors.New("the layers have too little in common")
 	// ErrUnsupported means that the format cannot express a layer or a base, such as one that is damaged or has only zeros.
 	ErrUnsupported = errors.New("the layer cannot be patched")
-	// ErrNoSpace means that the scratch files would exceed [Workspace.MaxBytes].
-	ErrNoSpace = errors.New("no space for the scratch files of a patch")
 
 	errTooLarge = fmt.Errorf("%w: it inflates too much", ErrUnsupported)
 )

@@ -24,7 +24,20 @@ func section(b []byte) *io.SectionReader {
 	return io.NewSectionReader(bytes.NewReader(b), 0, int64(len(b)))
 }
 
-func workspace() Workspace { return Workspace{Dir: os.TempDir(), MaxBytes: 1 << 30} }
+func workspace() Workspace { return Workspace{Dir: os.TempDir()} }
+
+var errNoSpace = errors.New("no space")
+
+// limited returns a Workspace for that many bytes.
+func limited(dir string, left int64) Workspace {
+	return Workspace{Dir: dir, Grow: func(n int64) error {
+		left -= n
+		if left < 0 {
+			return errNoSpace
+		}
+		return nil
+	}}
+}
 
 func makePatch(ctx context.Context, base, layer []byte) ([]byte, error) {
 	var out bytes.Buffer
@@ -57,7 +70,7 @@ func roundTrip(t testing.TB, base, layer []byte) []byte {
 func wantRestored(t testing.TB, base, patch, layer []byte) {
 	t.Helper()
 	info, infoErr := ReadInfo(section(patch))
-	got, err := restore(t.Context(), Workspace{Dir: os.TempDir(), MaxBytes: info.Scratch}, base, patch, len(layer))
+	got, err := restore(t.Context(), limited(os.TempDir(), info.Scratch), base, patch, len(layer))
 	if err := errors.Join(infoErr, err); err != nil || !bytes.Equal(got, layer) {
 		t.Fatalf("restored %d other bytes for %d: %v", len(got), len(layer), err)
 	}
@@ -166,7 +179,7 @@ func TestLimits(t *testing.T) {
 	tars := versions(10, 300_000)
 	base, layer := standard(1)(tars[0]), standard(1)(tars[1])
 	patch, dir := roundTrip(t, base, layer), t.TempDir()
-	if _, err := restore(t.Context(), Workspace{Dir: dir, MaxBytes: 200_000}, base, patch, len(layer)); !errors.Is(err, ErrNoSpace) {
+	if _, err := restore(t.Context(), limited(dir, 200_000), base, patch, len(layer)); !errors.Is(err, errNoSpace) {
 		t.Errorf("with little space, got %v", err)
 	}
 	if _, err := restore(t.Context(), workspace(), base, patch, len(layer)-1); !errors.Is(err, ErrInvalid) {
@@ -184,7 +197,7 @@ func TestLimits(t *testing.T) {
 		} {
 			ctx, cancel := context.WithCancel(t.Context())
 			left := make(chan struct{}, steps)
-			err := run(ctx, Workspace{Dir: dir, MaxBytes: 1 << 30, Yield: func() {
+			err := run(ctx, Workspace{Dir: dir, Yield: func() {
 				select {
 				case left <- struct{}{}:
 				default:

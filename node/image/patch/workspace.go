@@ -15,8 +15,8 @@ import (
 type Workspace struct {
 	// Dir is the directory of the scratch files. They have no names, so a crash leaves none.
 	Dir string
-	// MaxBytes limits their size.
-	MaxBytes int64
+	// Grow, if set, is called before n bytes are written to them. An error ends the work.
+	Grow func(n int64) error
 	// Yield, if set, is called after every few milliseconds of work. It may block.
 	Yield func()
 }
@@ -28,7 +28,6 @@ const releaseInterval = 256
 type job struct {
 	ctx         context.Context
 	workspace   Workspace
-	scratch     int64 // bytes written
 	checkpoints atomic.Int64
 	files       []*os.File
 	mapped      [][]byte
@@ -47,7 +46,7 @@ func (j *job) checkpoint() error {
 	return context.Cause(j.ctx)
 }
 
-// A scratchFile counts what is written against the limit of its job.
+// A scratchFile asks the workspace of its job before each write.
 type scratchFile struct {
 	job  *job
 	file *os.File
@@ -64,9 +63,10 @@ func (j *job) newScratchFile() (*scratchFile, error) {
 }
 
 func (f *scratchFile) Write(b []byte) (int, error) {
-	f.job.scratch += int64(len(b))
-	if f.job.scratch > f.job.workspace.MaxBytes {
-		return 0, ErrNoSpace
+	if grow := f.job.workspace.Grow; grow != nil {
+		if err := grow(int64(len(b))); err != nil {
+			return 0, err
+		}
 	}
 	n, err := f.file.Write(b)
 	f.size += int64(n)

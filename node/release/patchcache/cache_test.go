@@ -169,6 +169,70 @@ func TestLeastRecentlyUsedGoes(t *testing.T) {
 	})
 }
 
+func TestOldestPlansAreDropped(t *testing.T) {
+	run(t, func(f *fixture) {
+		var ran []int
+		release := f.scheduler.Hold()
+		for i := range 2 * maxPlans {
+			f.maker.Prepare(func(context.Context) []Task {
+				ran = append(ran, i)
+				return nil
+			})
+			synctest.Wait()
+		}
+		release()
+		time.Sleep(2 * linger)
+		synctest.Wait()
+		if len(ran) != maxPlans+1 || ran[1] != maxPlans {
+			f.Errorf("the plans %v ran, want the first and the last %d", ran, maxPlans)
+		}
+	})
+}
+
+// holdingDisk begins a hold, as a push does, once a job has scratch space.
+type holdingDisk struct {
+	*blobs.Store
+	scheduler *Scheduler
+}
+
+func (d holdingDisk) NewScratch(ctx context.Context) (*blobs.Scratch, context.Context) {
+	d.scheduler.Hold()
+	return d.Store.NewScratch(ctx)
+}
+
+func TestPausedMakerGivesUpItsSpace(t *testing.T) {
+	run(t, func(f *fixture) {
+		p, scheduler := Pair{f.layer(1, 1), f.layer(1, 2)}, NewScheduler()
+		paused := NewMaker(f.cache, holdingDisk{f.blobs, scheduler}, scheduler, f.maker.log)
+		go paused.Run(f.Context())
+		done := paused.Request(p)
+		synctest.Wait()
+		f.blobs.ReclaimScratch(1 << 60)
+		<-done
+		if files := f.files(); len(files) > 0 {
+			f.Errorf("%q are left", files)
+		}
+		if _, ok := f.cache.Step(f.make(p.Base, p.Target)); !ok {
+			f.Error("the patch is not made later")
+		}
+	})
+}
+
+func TestWaitingBaseGivesUpItsSpace(t *testing.T) {
+	run(t, func(f *fixture) {
+		p := f.make(f.layer(1, 1), f.layer(1, 2))
+		step, _ := f.cache.Step(p)
+		base := NewRestorer(f.cache, f.blobs, f.scheduler).Prepare(p.Base)
+		defer base.Close()
+		synctest.Wait()
+		f.blobs.ReclaimScratch(1 << 60)
+		err := base.Restore(f.Context(), step, bytes.NewReader(nil), filepath.Join(f.TempDir(), "layer"), time.Minute)
+		if !errors.Is(err, blobs.ErrNoScratch) {
+			f.Errorf("Restore = %v, want %v", err, blobs.ErrNoScratch)
+		}
+	})
+}
+
 func TestRestoreNeedsRoom(t *testing.T) {
 	run(t, func(f *fixture) {
 		p, r := f.make(f.layer(1, 1), f.layer(1, 2)), NewRestorer(f.cache, f.blobs, f.scheduler)

@@ -75,12 +75,18 @@ func NewMaker(cache *Cache, disk Disk, scheduler *Scheduler, log *slog.Logger) *
 	}
 }
 
-// Prepare has the patches of a plan made in advance. If too many wait, peers have to request them.
+// Prepare has the patches of a plan made in advance. If too many plans wait, it drops the oldest, whose patches peers
+// are the least likely to need. They can still request them.
 func (m *Maker) Prepare(plan Plan) {
-	select {
-	case m.plans <- plan:
-	default:
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if len(m.plans) == maxPlans {
+		select {
+		case <-m.plans:
+		default: // Run has taken them all meanwhile
+		}
 	}
+	m.plans <- plan // there is room, because senders hold mu
 }
 
 // IsPatchable reports whether d is a stored layer of a kind that has patches: a tar, with gzip or without compression.
@@ -206,7 +212,8 @@ func (m *Maker) yield(ctx context.Context) (waited time.Duration) {
 	return waited
 }
 
-// make stores the patch of r, or the reason why it has none if that is lasting.
+// make stores the patch of r, or the reason why it has none if that is lasting. It gives up if the disk needs the
+// scratch space. A peer can then request the patch again.
 func (m *Maker) make(ctx context.Context, r *request) error {
 	release, err := acquire(ctx, m.scheduler.making)
 	if err != nil {
@@ -214,7 +221,9 @@ func (m *Maker) make(ctx context.Context, r *request) error {
 	}
 	defer release()
 	m.yield(ctx)
-	ws, began := workspaceOn(m.disk), time.Now()
+	scratch, ctx := m.disk.NewScratch(ctx)
+	defer scratch.Release()
+	ws, began := patch.Workspace{Dir: m.disk.StagingDir(), Grow: scratch.Grow}, time.Now()
 	m.update(func() { r.began = began })
 	ws.Yield = func() {
 		if waited := m.yield(ctx); waited > 0 {
@@ -234,6 +243,7 @@ func (m *Maker) make(ctx context.Context, r *request) error {
 			// Some layers are much faster than most, which says little about the next.
 			m.rate, m.measuredAt = min(float64(r.size)/time.Since(r.began).Seconds(), 2*defaultMakeRate), time.Now()
 		})
+	case ctx.Err() != nil: // the error says nothing about the layers
 	case isTooLargeToKeep, errors.Is(err, patch.ErrUnsupported):
 		err = errors.Join(err, m.cache.mark(r.Pair, markNone))
 	case errors.Is(err, errTooLarge), errors.Is(err, patch.ErrUnrelated):

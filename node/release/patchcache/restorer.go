@@ -13,6 +13,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/node/image/patch"
+	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
 const (
@@ -60,19 +61,21 @@ func (r *Restorer) Fits(chain []Step) bool {
 	for _, s := range chain {
 		most = max(most, s.Scratch+s.TargetSize)
 	}
-	return SizeOf(chain)+most <= workspaceOn(r.disk).MaxBytes
+	return SizeOf(chain)+most <= r.disk.ScratchRoom()
 }
 
-// A Base is a layer that is being prepared for a patch, in the background.
+// A Base is a layer that is being prepared for a patch, in the background. It fails if the disk needs its scratch space.
 type Base struct {
 	restorer *Restorer
 	cancel   context.CancelCauseFunc
 	ready    chan struct{}
-	// These are set once it is ready.
+	closed   chan struct{}
+
+	mu      sync.Mutex // held during Restore, which reads the scratch files
+	scratch *blobs.Scratch
 	opened  *patch.Base
 	took    time.Duration
-	release func()
-	err     error
+	err     error // set if opened cannot be used, or no longer
 }
 
 // Prepare begins to inflate the stored layer d, once no other Base is open. The caller must close it.
@@ -87,25 +90,46 @@ func (r *Restorer) PrepareFile(path string) *Base {
 
 func (r *Restorer) prepare(openLayer func() (*os.File, error)) *Base {
 	ctx, cancel := context.WithCancelCause(context.Background())
-	b := &Base{restorer: r, cancel: cancel, ready: make(chan struct{})}
+	b := &Base{restorer: r, cancel: cancel, ready: make(chan struct{}), closed: make(chan struct{})}
 	go func() {
-		defer close(b.ready)
-		b.err = b.inflate(ctx, openLayer)
+		defer close(b.closed)
+		b.run(ctx, openLayer)
 	}()
 	return b
 }
 
-func (b *Base) inflate(ctx context.Context, openLayer func() (*os.File, error)) (err error) {
-	if b.release, err = acquire(ctx, b.restorer.scheduler.restoring); err != nil {
-		return err
+// run inflates the base, and keeps it until ctx ends or the disk needs the space.
+func (b *Base) run(ctx context.Context, openLayer func() (*os.File, error)) {
+	release, err := acquire(ctx, b.restorer.scheduler.restoring)
+	if err != nil {
+		b.err = err
+		close(b.ready)
+		return
 	}
+	defer release()
+	b.scratch, ctx = b.restorer.disk.NewScratch(ctx)
+	defer b.scratch.Release()
+	err = b.inflate(ctx, openLayer)
+	b.err = err
+	close(b.ready)
+	if err != nil {
+		return
+	}
+	<-ctx.Done()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.opened.Close()
+	b.err = context.Cause(ctx)
+}
+
+func (b *Base) inflate(ctx context.Context, openLayer func() (*os.File, error)) error {
 	f, layer, err := open(openLayer())
 	if err != nil {
 		return err
 	}
 	defer f.Close()
 	began := time.Now()
-	b.opened, err = patch.OpenBase(ctx, workspaceOn(b.restorer.disk), layer)
+	b.opened, err = patch.OpenBase(ctx, patch.Workspace{Dir: b.restorer.disk.StagingDir(), Grow: b.scratch.Grow}, layer)
 	b.took = time.Since(began)
 	return err
 }
@@ -114,7 +138,10 @@ func (b *Base) inflate(ctx context.Context, openLayer func() (*os.File, error)) 
 // counting the wait for its turn. It may be called once.
 func (b *Base) Restore(ctx context.Context, s Step, saved io.ReaderAt, path string, patience time.Duration) error {
 	defer context.AfterFunc(ctx, func() { b.cancel(context.Cause(ctx)) })()
-	if <-b.ready; b.err != nil {
+	<-b.ready
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.err != nil {
 		return b.err
 	}
 	defer time.AfterFunc(patience, func() { b.cancel(errors.New("restoring the layer takes too long")) }).Stop()
@@ -124,9 +151,10 @@ func (b *Base) Restore(ctx context.Context, s Step, saved io.ReaderAt, path stri
 		return err
 	}
 	began, hash := time.Now(), digest.SHA256.Digester()
-	out := bufio.NewWriterSize(io.MultiWriter(f, hash.Hash()), 64<<10)
+	out := bufio.NewWriterSize(io.MultiWriter(scratchWriter{f, b.scratch}, hash.Hash()), 64<<10)
 	err = b.opened.Restore(out, s.TargetSize, io.NewSectionReader(saved, 0, s.Size))
 	if err := errors.Join(err, out.Flush(), f.Close()); err != nil {
+		_ = os.Remove(path) // a write may be waiting for the space; on failure, garbage collection removes it
 		return err
 	}
 	if hash.Digest() != s.Target {
@@ -139,10 +167,5 @@ func (b *Base) Restore(ctx context.Context, s Step, saved io.ReaderAt, path stri
 // Close frees the scratch files, and gives the next Base its turn.
 func (b *Base) Close() {
 	b.cancel(nil)
-	if <-b.ready; b.opened != nil {
-		b.opened.Close()
-	}
-	if b.release != nil {
-		b.release()
-	}
+	<-b.closed
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
 // linger is how long patches wait after a hold. A push has pauses between its requests, and a job often publishes again.
@@ -12,6 +14,7 @@ const linger = time.Second
 // A Scheduler keeps the work on patches from slowing down other work. All networks of a node share one.
 type Scheduler struct {
 	making, restoring chan struct{} // semaphores: one of each at a time
+	scratch           blobs.ScratchSet
 
 	mu       sync.Mutex
 	holds    int
@@ -22,6 +25,10 @@ type Scheduler struct {
 func NewScheduler() *Scheduler {
 	return &Scheduler{making: make(chan struct{}, 1), restoring: make(chan struct{}, 1)}
 }
+
+// Scratch returns the set with which the blob stores of all networks must be opened, so that a write in one network can
+// take the scratch space of another.
+func (s *Scheduler) Scratch() *blobs.ScratchSet { return &s.scratch }
 
 // Hold suspends the making of patches until release is called, because somebody waits for a publish or a push.
 func (s *Scheduler) Hold() (release func()) {

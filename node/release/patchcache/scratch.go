@@ -1,26 +1,31 @@
 package patchcache
 
 import (
-	"math"
+	"context"
+	"io"
 
 	"github.com/opencontainers/go-digest"
 
-	"github.com/dockchains/dockchain/node/image/patch"
 	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
 // Disk is the part of [blobs.Store] that has the scratch files, and finds damaged layers.
 type Disk interface {
 	StagingDir() string
-	Usage() blobs.Usage
+	NewScratch(context.Context) (*blobs.Scratch, context.Context)
+	ScratchRoom() int64
 	CheckLater(digest.Digest)
 }
 
-// workspaceOn returns the space that no download needs, and for which no image would be evicted.
-func workspaceOn(disk Disk) patch.Workspace {
-	ws, u := patch.Workspace{Dir: disk.StagingDir(), MaxBytes: math.MaxInt64}, disk.Usage()
-	if u.Disk > 0 {
-		ws.MaxBytes = u.Free - u.KeepFree - u.Expected - u.Staged
+// A scratchWriter counts what is written as scratch space.
+type scratchWriter struct {
+	w       io.Writer
+	scratch *blobs.Scratch
+}
+
+func (s scratchWriter) Write(b []byte) (int, error) {
+	if err := s.scratch.Grow(int64(len(b))); err != nil {
+		return 0, err
 	}
-	return ws
+	return s.w.Write(b)
 }

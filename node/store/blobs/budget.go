@@ -31,11 +31,13 @@ func smallBytes(size int64) int64 {
 }
 
 // Expect announces that another program is about to write n bytes to the store's disk. The store leaves that space
-// free, in addition to [Limits.KeepFree], until the bytes appear on the disk or done is called. Expect evicts nothing.
+// free, in addition to [Limits.KeepFree], until the bytes appear on the disk or done is called. Expect evicts nothing,
+// but may reclaim scratch space.
 func (s *Store) Expect(n int64) (done func()) {
+	s.ReclaimScratch(n)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	space, _ := s.spaceOf(s.putDir()) // zero if unknown
+	space, _ := s.space() // zero if unknown
 	free, n := int64(space.Free), min(max(n, 0), int64(space.Size))
 	s.budget.capacity = s.capacity(free) - s.expectedBytes(free) - n
 	s.budget.announced += n
@@ -85,7 +87,7 @@ func (s *Store) checkSpace(more, disk, blobSize int64) error {
 	if s.limits.KeepFree+s.budget.announced <= 0 || disk <= 0 {
 		return nil
 	}
-	space, err := s.spaceOf(s.putDir())
+	space, err := s.space()
 	free := int64(space.Free)
 	keep := s.limits.KeepFree + s.expectedBytes(free)
 	over := disk + keep - free

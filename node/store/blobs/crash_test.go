@@ -43,7 +43,7 @@ func runChild(job string) error {
 		return storeForever(parts[3])
 	}
 	fault, _ := failAt(n, parts[2] == "true", errors.New("killed"))
-	s := storeAt(parts[3], &faulty{fault: fault, kill: true})
+	s := storeAt(parts[3], &faulty{fault: fault, kill: true}, new(ScratchSet))
 	for _, op := range operations {
 		if op.name == parts[0] {
 			return op.run(context.Background(), s, faultData())

@@ -31,6 +31,9 @@
 // [Store.Collect] garbage-collects blobs. Its caller decides which are referenced, and the store protects those in use
 // ([Store.Use], [Lease]). [Limits] bounds the total size of all files.
 //
+// Optional work may borrow free space for temporary files ([Scratch]). Limits and [Usage] count that space as free, and
+// a write that needs it ends the work first.
+//
 // Only sha256 and sha512 digests in lower-case hex are accepted. Anything else returns [ErrBadDigest] before it can
 // become a path (CVE-2024-3727).
 package blobs

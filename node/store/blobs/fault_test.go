@@ -163,7 +163,7 @@ func TestFaults(t *testing.T) {
 							t.Fatal(err)
 						}
 						fault, ops := failAt(n, apply, fail)
-						s := storeAt(dir, &faulty{fault: fault})
+						s := storeAt(dir, &faulty{fault: fault}, new(ScratchSet))
 						err := op.run(t.Context(), s, data)
 						if len(*ops) <= n {
 							if err != nil {

@@ -64,7 +64,7 @@ type Usage struct {
 	// Staged is the size of incomplete downloads and uploads, including the space reserved for them.
 	Staged int64
 	Limits
-	Free, Disk int64 // free and total bytes of the file system; 0 if unknown
+	Free, Disk int64 // free and total bytes of the file system; 0 if unknown. [Scratch] space counts as free.
 	Expected   int64 // bytes that other programs are about to write; see [Store.Expect]
 }
 
@@ -73,7 +73,7 @@ func (u Usage) Used() int64 { return u.Bytes + u.Staged }
 
 // Usage returns the store's disk usage, its limits and the free space.
 func (s *Store) Usage() Usage {
-	space, _ := s.spaceOf(s.putDir()) // zero if unknown
+	space, _ := s.space() // zero if unknown
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return Usage{
@@ -195,16 +195,10 @@ func (e *fullError) Error() string { return e.err.Error() }
 
 // reserve reserves space for wants, or returns a fullError.
 func (s *Store) reserve(wants []Want) error {
+	s.reclaimScratchFor(wants...)
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var more, largest int64
-	for _, w := range wants {
-		if s.reserved[w.Digest] != nil {
-			continue
-		}
-		more += w.Size - s.partialSizes[w.Digest]
-		largest = max(largest, w.Size)
-	}
+	more, largest := s.unreserved(wants)
 	if err := s.checkSpace(more, more+s.unwrittenBytes(), largest); err != nil && more > 0 {
 		return err
 	}
@@ -221,6 +215,26 @@ func (s *Store) reserve(wants []Want) error {
 		r.refs++
 	}
 	return nil
+}
+
+// unreserved returns how many more bytes a reservation for wants takes, and the size of the largest blob that it adds.
+// The caller holds mu.
+func (s *Store) unreserved(wants []Want) (more, largest int64) {
+	for _, w := range wants {
+		if s.reserved[w.Digest] == nil {
+			more += w.Size - s.partialSizes[w.Digest]
+			largest = max(largest, w.Size)
+		}
+	}
+	return more, largest
+}
+
+// reclaimScratchFor is [Store.ReclaimScratch] for the space that is not yet reserved for wants.
+func (s *Store) reclaimScratchFor(wants ...Want) {
+	s.mu.Lock()
+	more, _ := s.unreserved(wants)
+	s.mu.Unlock()
+	s.ReclaimScratch(more)
 }
 
 // unreserve drops one reference to the disk space reserved for each blob in wants. The caller holds mu.
@@ -251,6 +265,7 @@ func (s *Store) Fits(ctx context.Context, n int64) error { return s.fits(ctx, to
 // fits checks that a blob fits, with the space that is reserved for it.
 func (s *Store) fits(ctx context.Context, why purpose, w Want) error {
 	return s.withReclaim(ctx, why, func() error {
+		s.reclaimScratchFor(w)
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		more := w.Size
@@ -265,6 +280,7 @@ func (s *Store) fits(ctx context.Context, why purpose, w Want) error {
 // overcommit. It evicts nothing, and returns a *fullError if they do not fit. Call releaseSpace once the bytes are
 // counted elsewhere or discarded.
 func (s *Store) acquireSpace(n, blobSize int64) error {
+	s.ReclaimScratch(n)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	err := s.checkSpace(n, n, blobSize)

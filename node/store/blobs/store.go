@@ -32,6 +32,7 @@ type Store struct {
 	files   fileSystem
 	hashes  Hashes
 	spaceOf func(dir string) (filesys.Space, error)
+	scratch *ScratchSet
 
 	reclaiming chan struct{} // semaphore: one writer evicts at a time
 	usage
@@ -45,17 +46,21 @@ type Store struct {
 
 // Open opens or creates the store in dir. It removes torn writes and keeps partial downloads. The caller must hold the
 // data directory's lock, or Open would remove files that another process is still writing.
-func Open(dir string) (*Store, error) {
-	return open(dir, osFileSystem{})
+func Open(dir string) (*Store, error) { return OpenBeside(dir, new(ScratchSet)) }
+
+// OpenBeside is [Open] for one of several stores, each of which may reclaim the scratch space of the others.
+func OpenBeside(dir string, scratch *ScratchSet) (*Store, error) {
+	return open(dir, osFileSystem{}, scratch)
 }
 
 // storeAt returns a Store without touching the disk.
-func storeAt(dir string, fsys fileSystem) *Store {
+func storeAt(dir string, fsys fileSystem, scratch *ScratchSet) *Store {
 	return &Store{
 		dir:      dir,
 		staging:  filepath.Join(dir, "staging"),
 		files:    fsys,
 		spaceOf:  filesys.SpaceOf,
+		scratch:  scratch,
 		hashes:   digestsOnly{},
 		monitor:  noMonitor{},
 		verified: lru.New[digest.Digest, verification](maxVerified),
@@ -66,12 +71,12 @@ func storeAt(dir string, fsys fileSystem) *Store {
 	}
 }
 
-func open(dir string, fsys fileSystem) (*Store, error) {
+func open(dir string, fsys fileSystem, scratch *ScratchSet) (*Store, error) {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, fmt.Errorf("opening blobs: %w", err)
 	}
-	s := storeAt(dir, fsys)
+	s := storeAt(dir, fsys, scratch)
 	err = s.makeDirs(dir, filepath.Join(dir, "blobs"), s.blobDir(digest.SHA256), s.blobDir(digest.SHA512))
 	if err != nil {
 		return nil, fmt.Errorf("opening blobs: %w", err)

@@ -27,7 +27,7 @@ func diskShortfall(u blobs.Usage, need int64) int64 {
 }
 
 // WatchSpace polls the free disk space until ctx is done. It frees space when another program, such as containerd, has
-// filled the disk or is about to. It also tells log whether the node is full.
+// filled the disk or is about to. Scratch files go first. It also tells log whether the node is full.
 func (gc *Collector) WatchSpace(ctx context.Context, log *SpaceLog) {
 	store, forecast := gc.deps.Blobs, gc.deps.Layers.Forecast
 	w := spaceWatch{usage: store.Usage, collect: func() {
@@ -47,6 +47,7 @@ func (gc *Collector) WatchSpace(ctx context.Context, log *SpaceLog) {
 		if isWriting {
 			wait = busyInterval
 		}
+		store.ReclaimScratch(0)
 		u := w.check(isWriting)
 		if u.Disk != disk && u.Disk > 0 { // the volume was resized
 			disk = u.Disk

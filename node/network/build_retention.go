@@ -87,14 +87,14 @@ func (n *Network) buildRetention() (err error) {
 	if err != nil {
 		return err
 	}
-	userPulls := retention.NewUserPulls(n.Pulls, n.Donor)
+	n.UserPulls = retention.NewUserPulls(n.Pulls, n.Pinner, n.Donor)
 	n.Fetches, err = retention.NewFetches(retention.FetchesDeps{
 		Records: n.Store.Storage(),
 		Clock:   n.Clock,
 		Net:     n.remote.Net,
 		Pause:   n.remote.Pause,
 		Catalog: n.Catalog,
-		Pulls:   userPulls,
+		Pulls:   n.UserPulls,
 	}, n.serviceLog)
 	if err != nil {
 		return err
@@ -139,7 +139,7 @@ func (n *Network) buildRetention() (err error) {
 	n.Preheater = preheat.New(preheat.Deps{
 		Net:   n.remote.Net,
 		Site:  n.Site,
-		Pulls: userPulls,
+		Pulls: n.UserPulls,
 	}, n.serviceLog)
 	return nil
 }

@@ -70,11 +70,7 @@ func (n *Network) handleLog(ctx context.Context, from peer.ID, req []byte) ([]by
 
 // Fetch downloads an image that the user has asked for, and reports who has signed it.
 func (n *Network) Fetch(ctx context.Context, req api.FetchRequest, report func(api.Progress)) (api.Fetched, error) {
-	got, err := n.Pulls.Fetch(ctx, req, pull.Options{
-		Interactive: true,
-		Progress:    report,
-		OnFetched:   n.Donor.Forget, // a requested image no longer counts as donated space
-	})
+	got, err := n.UserPulls.Fetch(ctx, req, pull.Options{Interactive: true, Progress: report})
 	if err != nil {
 		return got, err
 	}

@@ -89,6 +89,7 @@ func (n *Network) onlineLoops() []func(context.Context) {
 // stopRequests cancels the shared downloads and lookups, which outlive the requests that started them.
 func (n *Network) stopRequests() {
 	n.Preheater.Stop()
+	n.UserPulls.Stop()
 	n.Fetcher.Stop()
 	n.Tags.Stop()
 	n.Waivers.Stop()

@@ -113,6 +113,7 @@ type Services struct {
 	Pulls *pull.Service
 
 	PinState  *retention.PinState
+	UserPulls *retention.UserPulls
 	Fetches   *retention.Fetches
 	Loads     *retention.Loads
 	Pinner    *retention.Pinner

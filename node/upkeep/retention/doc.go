@@ -86,6 +86,9 @@
 // is not revoked, and a pattern without a limit matches its tag. Nothing fetches a replaced release. But one that is
 // stored is evicted last, and never to free space for content that is only cached.
 //
+// The referrers of a release that the user has only fetched are not in the set. [UserPulls] downloads them once, as
+// cached images.
+//
 // # Eviction
 //
 // Eviction sorts images by evictionClass, and then by their last use. These rules decide what counts as a use:

@@ -166,7 +166,7 @@ func TestRequestedImageIsNoLongerDonated(t *testing.T) {
 	runNode(t, "background fetch", StorageConfig{}, func(t *testing.T, n *testNode) {
 		img := n.add("alice/app:1")
 		donated(n, img)
-		n.fetches.deps.Pulls = NewUserPulls(n.fetcher, n.donor)
+		n.fetches.deps.Pulls = NewUserPulls(n.fetcher, n.pinner, n.donor)
 		n.start(n.fetches.Run)
 		_, err := n.fetches.AskFetch(t.Context(), api.FetchAsked{Target: img.name})
 		n.check(err)

@@ -93,11 +93,11 @@ func (gc *Collector) linkReleasedAttachments(ctx context.Context, all []*storedI
 	byRoot := map[digest.Digest]*storedImage{}
 	bySubject := map[string][]digest.Digest{}
 	for _, u := range all {
-		if u.reason != fetchedImage || u.refused {
+		if u.reason != fetchedImage {
 			continue
 		}
 		byRoot[u.root] = u
-		if u.size > maxAttachedBytes {
+		if u.refused || u.size > maxAttachedBytes {
 			continue
 		}
 		for _, r := range gc.releasesOf(ctx, u.infohash) {

@@ -217,12 +217,17 @@ func (n *testNode) release(name string) *fakeImage {
 }
 
 func (n *testNode) releaseLayer(name string, layer []byte) *fakeImage {
+	return n.releaseSized(name, layer, imageSize)
+}
+
+// releaseSized is releaseLayer for a release that claims to have size bytes.
+func (n *testNode) releaseSized(name string, layer []byte, size int64) *fakeImage {
 	img := &fakeImage{name: name, infohash: metainfo.Infohash{1, byte(len(n.images))}, layer: layer}
 	img.manifest = fmt.Appendf(nil, `{"schemaVersion":2,"mediaType":%q,"annotations":{"name":%q},
 		"config":{"mediaType":"application/vnd.oci.image.config.v1+json","digest":%q,"size":2},
 		"layers":[{"mediaType":"application/vnd.oci.image.layer.v1.tar","digest":%q,"size":%d}]}`,
 		manifestType, name, digest.FromString(emptyConfig), digest.FromBytes(layer), len(layer))
-	img.Index, img.Size = uint64(len(n.images)), imageSize
+	img.Index, img.Size = uint64(len(n.images)), size
 	img.Digest, img.Infohash = digest.FromBytes(img.manifest), img.infohash.String()
 	if t, err := (fakeCatalog{n: n}).ParseTarget(name); err == nil {
 		img.Author, img.Repo, img.Tag = t.Author, t.Ref.Repo, t.Ref.Tag

@@ -8,7 +8,6 @@ import (
 	"github.com/dockchains/dockchain/internal/retry"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/pull"
-	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
 // keepWanted computes the wanted set whenever it may have changed, and passes its images to queue, which fetches the
@@ -73,11 +72,7 @@ func (pn *Pinner) fetchImage(ctx context.Context, w wantedImage, report func(api
 	if pn.deps.LocalImages.IsRemoved(w.infohash.String()) {
 		return nil
 	}
-	link := metainfo.Magnet{Infohash: w.infohash, Author: string(w.author)}
-	if w.tag != "" {
-		link.Name, link.Size = w.name(), w.size
-	}
-	req := api.FetchRequest{Target: link.String(), Behind: true, OnlyCached: w.isLent}
+	req := api.FetchRequest{Target: w.link(), Behind: true, OnlyCached: w.isLent}
 	if w.pin != nil && !w.isReferrer {
 		pin := *w.pin
 		if !pn.isValidAs(ctx, pin.target()) {

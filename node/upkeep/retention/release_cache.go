@@ -173,22 +173,28 @@ func (c *releaseCache) reread(releases []release, images map[digest.Digest]bool)
 		if !images[r.digest] {
 			continue
 		}
-		leaves, err := c.ledger.Leaves(r.author, r.entry, r.entry+1)
-		if err != nil {
-			return nil, err
-		}
-		e, err := ledger.DecodeEntry(r.author, r.entry, leaves[0])
-		if err != nil {
-			return nil, err
-		}
-		if e.Release == nil {
-			return nil, errLogChanged
-		}
-		if releases[i], err = c.releaseIn(e); err != nil {
+		var err error
+		if releases[i], err = c.releaseAt(r.author, r.entry); err != nil {
 			return nil, err
 		}
 	}
 	return releases, nil
+}
+
+// releaseAt reads one entry of author's log. It returns errLogChanged if that is no release.
+func (c *releaseCache) releaseAt(author ledger.AuthorID, entry uint64) (release, error) {
+	leaves, err := c.ledger.Leaves(author, entry, entry+1)
+	if err != nil {
+		return release{}, err
+	}
+	e, err := ledger.DecodeEntry(author, entry, leaves[0])
+	if err != nil {
+		return release{}, err
+	}
+	if e.Release == nil {
+		return release{}, errLogChanged
+	}
+	return c.releaseIn(e)
 }
 
 func (c *releaseCache) releaseIn(e *ledger.Entry) (release, error) {

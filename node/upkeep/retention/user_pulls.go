@@ -5,6 +5,7 @@ import (
 
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/pull"
+	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -16,17 +17,44 @@ type donatedSpace interface {
 }
 
 // UserPulls wraps the pull service for downloads that the user asked for. If such an image was in donated space, it no
-// longer counts as donated afterwards. Otherwise it would be among the first images to be evicted.
+// longer counts as donated afterwards. Otherwise it would be among the first images to be evicted. A release also
+// brings its signatures and attestations.
 type UserPulls struct {
 	pullService
-	donor donatedSpace
+	pinner    *Pinner
+	donor     donatedSpace
+	referrers *transfers.Tasks[*referrerFetch]
 }
 
-// NewUserPulls returns a UserPulls that downloads through pulls.
-func NewUserPulls(pulls pullService, donor donatedSpace) UserPulls { return UserPulls{pulls, donor} }
+// NewUserPulls returns a UserPulls that downloads through pulls. The caller must call [UserPulls.Stop].
+func NewUserPulls(pulls pullService, pinner *Pinner, donor donatedSpace) *UserPulls {
+	return &UserPulls{
+		pullService: pulls,
+		pinner:      pinner,
+		donor:       donor,
+		referrers:   transfers.NewTasks[*referrerFetch](maxReferrerFetches, referrerLinger),
+	}
+}
 
-// Fetch calls [pull.Service.Fetch], and takes the fetched image out of donated space. It overwrites opts.OnFetched.
-func (p UserPulls) Fetch(ctx context.Context, req api.FetchRequest, opts pull.Options) (api.Fetched, error) {
+// Fetch calls [pull.Service.Fetch], takes the fetched image out of donated space, and caches its referrers. It
+// overwrites opts.OnFetched.
+func (p *UserPulls) Fetch(ctx context.Context, req api.FetchRequest, opts pull.Options) (api.Fetched, error) {
 	opts.OnFetched = p.donor.Forget
-	return p.pullService.Fetch(ctx, req, opts)
+	got, err := p.pullService.Fetch(ctx, req, opts)
+	if err != nil {
+		return got, err
+	}
+	report := transfers.Reporter(opts.Progress)
+	isComplete := p.cacheReferrers(ctx, got, report)
+	if !isComplete {
+		report(api.Progress{
+			Step:    "find",
+			Item:    "signatures",
+			Warning: "some signatures or attestations of " + got.Ref + " have not arrived; fetch it again later",
+		})
+	}
+	return got, nil
 }
+
+// Stop cancels the downloads of referrers that have outlasted their fetch.
+func (p *UserPulls) Stop() { p.referrers.StopAll() }

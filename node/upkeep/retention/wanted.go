@@ -26,6 +26,15 @@ type release struct {
 
 func (r release) name() string { return r.repo + ":" + r.tag }
 
+// link returns the magnet link by which the node fetches r.
+func (r release) link() string {
+	link := metainfo.Magnet{Infohash: r.infohash, Author: string(r.author)}
+	if r.tag != "" {
+		link.Name, link.Size = r.name(), r.size
+	}
+	return link.String()
+}
+
 type repoTag struct{ repo, tag string }
 
 func (r release) repoTag() repoTag { return repoTag{r.repo, r.tag} }

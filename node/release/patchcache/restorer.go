@@ -64,7 +64,7 @@ func (r *Restorer) Fits(chain []Step) bool {
 	return SizeOf(chain)+most <= r.disk.ScratchRoom()
 }
 
-// A Base is a layer that is being prepared for a patch, in the background. It fails if the disk needs its scratch space.
+// A Base is a layer that is being prepared for a patch, in the background. It fails if the disk needs its space.
 type Base struct {
 	restorer *Restorer
 	cancel   context.CancelCauseFunc

@@ -28,7 +28,8 @@ func withScratch(t *testing.T) (stores [2]*Store, scratch *Scratch, job context.
 			t.Fatal(err)
 		}
 		s.spaceOf = func(string) (filesys.Space, error) {
-			return filesys.Space{Free: uint64(scratchKeep + scratchSize + besideRoom - written.Load()), Size: 1 << 30}, nil
+			free := scratchKeep + scratchSize + besideRoom - written.Load()
+			return filesys.Space{Free: uint64(free), Size: 1 << 30}, nil
 		}
 		s.SetLimits(Limits{KeepFree: scratchKeep}, func(context.Context, int64) { t.Error("images are evicted") })
 		stores[i] = s
@@ -72,7 +73,7 @@ func TestWritesReclaimScratch(t *testing.T) {
 				stores, _, job := withScratch(t)
 				err := write(stores[i], make([]byte, size))
 				if isEnded := job.Err() != nil; err != nil || isEnded != wantEnded {
-					t.Errorf("%s of %d bytes in store %d: %v; job ended = %v, want %v", name, size, i, err, isEnded, wantEnded)
+					t.Errorf("%s(%d) in store %d: %v; ended = %v, want %v", name, size, i, err, isEnded, wantEnded)
 				}
 			}
 		}

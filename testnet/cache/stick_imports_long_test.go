@@ -62,8 +62,8 @@ func TestLaterStickUnpinsOldDigests(t *testing.T) {
 				a, b := push(), push()
 				first := writeStick(t, office, "", line(a), line(b))
 				c := push()
-				second := writeStick(t, office, "", line(c))
-				third := writeStick(t, office, "", line(b), c.Name)
+				second := writeStick(t, office, first, line(c))
+				third := writeStick(t, office, first, line(b), c.Name)
 				m := closedSite(w, office, 1)[0]
 
 				readStick(t, m, first, false)

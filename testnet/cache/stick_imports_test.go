@@ -128,7 +128,7 @@ func TestImportSaysWhatItHasReplaced(t *testing.T) {
 		if _, err := office.API().Revoke(t.Context(), api.RevokeRequest{Target: app.ByDigest(), Reason: "a leak"}); err != nil {
 			t.Fatal(err)
 		}
-		second := writeStick(t, office, "", line(w.Registry.Push("org/db:17", 1000)), app.Name)
+		second := writeStick(t, office, first, line(w.Registry.Push("org/db:17", 1000)), app.Name)
 		m := closedSite(w, office, 1)[0]
 		readStick(t, m, first, false)
 		got := fmt.Sprint(readStick(t, m, second, false).Warnings)
@@ -138,6 +138,48 @@ func TestImportSaysWhatItHasReplaced(t *testing.T) {
 			}
 		}
 	})
+}
+
+// Two applications name one tag with different digests, and each has its own series of sticks.
+func TestStickReplacesOnlyDigestsOfItsEarlierStick(t *testing.T) {
+	for _, kind := range []string{"registry", "release"} {
+		t.Run(kind, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				w := world.New(t)
+				office := w.Site(1, world.NoSecret)[0]
+				write := func(since string) (*world.Image, string) {
+					img := w.Registry.Push("org/db:17", 1000)
+					if kind == "release" {
+						img = office.Publish("db:17", 1000)
+					}
+					return img, writeStick(t, office, since, img.Name+"@"+img.Root.Digest.String())
+				}
+				shop, shopStick := write("")
+				wiki, wikiStick := write("")
+				newWiki, newWikiStick := write(wikiStick)
+				m := closedSite(w, office, 1)[0]
+
+				readStick(t, m, shopStick, false)
+				if res := readStick(t, m, wikiStick, false); len(res.Warnings) > 0 {
+					t.Errorf("the second application's stick warns %q", res.Warnings)
+				}
+				wantPinned(t, m, "after both applications' sticks", shop, wiki)
+				m.Restart()
+				readStick(t, m, newWikiStick, false)
+				wantPinned(t, m, "after an update of one", shop, newWiki)
+				m.Pull(shop.ByDigest()).WantImage(shop)
+				m.Pull(newWiki.Name).WantImage(newWiki)
+				if err := m.API().Unpin(t.Context(), shop.ByDigest()); err != nil {
+					t.Error(err)
+				}
+				wantPinned(t, m, "after unpinning a digest", newWiki)
+				if err := m.API().Unpin(t.Context(), newWiki.Name); err != nil {
+					t.Error(err)
+				}
+				wantPinned(t, m, "after unpinning the tag")
+			})
+		})
+	}
 }
 
 // Version 2027-01-05 gave the pin of 1.0 and latest only the name latest, as a stick with that name alone does.

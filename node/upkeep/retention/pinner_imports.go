@@ -36,13 +36,18 @@ func (pn *Pinner) PinStored(ctx context.Context, name string, root digest.Digest
 	return err
 }
 
-// PinStoredRelease pins the stored release AUTHOR/REPO:TAG@DIGEST under its tag. It downloads nothing.
-func (pn *Pinner) PinStoredRelease(ctx context.Context, name string) error {
-	rec, err := pn.findPin(ctx, api.PinRequest{Target: name, NoFetch: true}, nil)
+// PinStoredRelease pins the stored release root under name, which is AUTHOR-ID/REPO:TAG with or without the digest. It
+// downloads nothing.
+func (pn *Pinner) PinStoredRelease(ctx context.Context, name string, root digest.Digest) error {
+	tag, _, isLabel := strings.Cut(name, "@")
+	rec, err := pn.findPin(ctx, api.PinRequest{Target: tag + "@" + root.String(), NoFetch: true}, nil)
 	if err != nil {
 		return err
 	}
 	rec.names = pinNames{rec.shownName()}
+	if isLabel {
+		rec.names = pinNames{{text: name}}
+	}
 	_, err = pn.putPin(rec)
 	return err
 }
@@ -76,8 +81,8 @@ func (pn *Pinner) UnpinNames(matches func(name string, root digest.Digest, isOnl
 	return ended, err
 }
 
-// splitLabel splits HOST/REPO:TAG@DIGEST into HOST/REPO:TAG and HOST/REPO@DIGEST. An import pins an image under such a
-// name if it does not get the tag. A later stick with that tag can then find it.
+// splitLabel splits HOST/REPO:TAG@DIGEST into HOST/REPO:TAG and HOST/REPO@DIGEST. HOST may also be an author's id. An
+// import pins an image under such a name if it was exported by it. A later stick that replaces it can then find it.
 func splitLabel(name string) (byTag, byDigest string, ok bool) {
 	byTag, d, hasDigest := strings.Cut(name, "@")
 	colon := strings.LastIndexByte(byTag, ':')

@@ -176,9 +176,9 @@ func (p *pinRecord) showRemainingName(releases []authorlog.Release) {
 			p.Name = text
 			return
 		}
-		repo, _, _ := strings.Cut(text, "@")
+		beforeDigest, _, _ := strings.Cut(text, "@")
 		for _, r := range releases {
-			if name := string(r.Author) + "/" + r.Repo; name == repo || name+":"+r.Tag == text {
+			if name := string(r.Author) + "/" + r.Repo; name == beforeDigest || name+":"+r.Tag == beforeDigest {
 				p.Author, p.Infohash, p.Name = r.Author, r.Infohash, r.Repo+":"+r.Tag
 				return
 			}
@@ -207,6 +207,20 @@ func (s *PinState) IsTagPinned(ref upstream.Ref, d digest.Digest) bool {
 	_, pinned := p.byRoot[d]
 	_, followed := p.follows[name]
 	return pinned || followed || p.named[pinName{text: name}] > 0
+}
+
+// ReleasesPinnedAs returns the images that are pinned, followed or listed as tag, which is AUTHOR-ID/REPO:TAG.
+func (s *PinState) ReleasesPinnedAs(tag string) (all []digest.Digest) {
+	p := &s.Pins
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for root, rec := range p.byRoot {
+		isNamed := slices.ContainsFunc(rec.names, func(name pinName) bool { return name.text == tag })
+		if isNamed || string(rec.Author)+"/"+rec.Name == tag {
+			all = append(all, root)
+		}
+	}
+	return all
 }
 
 // Names returns one entry for each tag, and each name in another registry, under which an image is pinned, with the

@@ -194,7 +194,11 @@ func (pn *Pinner) releaseSelector(target string, earlier pinSelector) (pinSelect
 	isTarget := func(text string) bool {
 		author, _, _ := strings.Cut(text, "/")
 		byTag := releaseName(ledger.AuthorID(author), image.Ref{Repo: t.Ref.Repo, Tag: t.Ref.Tag})
-		return isInRepo(text) && (text == releaseName(ledger.AuthorID(author), t.Ref) || text == byTag)
+		name := releaseName(ledger.AuthorID(author), t.Ref)
+		if labelTag, labelDigest, isLabel := splitLabel(text); isLabel {
+			return isInRepo(text) && (labelDigest == name || labelTag == name)
+		}
+		return isInRepo(text) && (text == name || text == byTag)
 	}
 	s.names = func(text string) bool { return earlier.names(text) || (!isBare && isTarget(text)) }
 	s.admits = func(p pinRecord) bool { return t.Ref.Digest == "" || p.Digest == t.Ref.Digest }

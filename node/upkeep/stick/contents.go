@@ -30,6 +30,7 @@ const (
 	maxImages       = 10_000 // with the signatures of releases
 	maxAttachments  = 1000   // of one image of another registry
 	maxLogs         = 1000
+	maxReplaced     = 500 // by one image; the list must fit in maxValueSize
 )
 
 // Contents lists what a stick carries.
@@ -55,6 +56,8 @@ type Image struct {
 	Blobs []Blob `json:"blobs"`
 	// Artifact means that it has no platform, such as a chart. A later export into the folder may lack its manifest.
 	Artifact bool `json:"artifact,omitempty"`
+	// Replaces has the digests that stood beside the image's tag or label on the stick that the export named as earlier.
+	Replaces []digest.Digest `json:"replaces,omitempty"`
 
 	// The rest is only for images of other registries. The signatures of a release are releases themselves.
 
@@ -228,6 +231,12 @@ func (img Image) validate() error {
 		if err := image.CheckDigest(b.Digest); err != nil || b.Size < 0 || b.Size > 1<<50 {
 			return fmt.Errorf("%.80q is no blob", b.Digest)
 		}
+	}
+	if len(img.Replaces) > maxReplaced {
+		return fmt.Errorf("an image replaces at most %d others", maxReplaced)
+	}
+	for _, d := range img.Replaces {
+		errs = append(errs, image.CheckDigest(d))
 	}
 	if len(img.Attachments) > maxAttachments {
 		return fmt.Errorf("an image has at most %d attachments", maxAttachments)

@@ -36,6 +36,7 @@ func TestParseContentsRefuses(t *testing.T) {
 		"a negative size":             func(c *Contents) { c.Images[0].Blobs[0].Size = -1 },
 		"an author's name as a host":  func(c *Contents) { c.Images[0].Repo = "alice/app" },
 		"an attachment that is a tag": func(c *Contents) { c.Images[0].Attachments = []Attachment{{someManifest, "latest"}} },
+		"a replaced image's bad name": func(c *Contents) { c.Images[0].Replaces = []digest.Digest{"latest"} },
 		"too many images":             func(c *Contents) { c.Images = make([]Image, maxImages+1) },
 	} {
 		if _, err := parseContents(contentsWith(change)); err == nil {
@@ -56,6 +57,7 @@ func TestParseContentsCountsEntries(t *testing.T) {
 		{`"images":[{"blobs":[`, `{}`, `]}]`},
 		{`"images":[{"attachments":[`, `{}`, `]}]`},
 		{`"images":[`, `{"attachments":[{}` + strings.Repeat(`,{}`, maxAttachments-1) + `]}`, `]`},
+		{`"images":[{"replaces":[`, `""`, `]}]`},
 		{`"images":[{"root":{"urls":[`, `""`, `]}}]`},
 		{`"images":[{"attachments":[{"root":{"urls":[`, `""`, `]}}]}]`},
 	} {

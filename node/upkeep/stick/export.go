@@ -74,6 +74,7 @@ func (s *Service) Export(ctx context.Context, req api.StickExportRequest, report
 	}
 
 	carried, size := e.carriedLayers(ctx, since, present), int64(0)
+	labelled := digestsByLabel(since.Images)
 	var bundles []bundle
 	for _, t := range req.Targets {
 		images, err := e.gather(ctx, t)
@@ -88,6 +89,7 @@ func (s *Service) Export(ctx context.Context, req api.StickExportRequest, report
 			continue
 		}
 		carried.omitFrom(&images[0])
+		images[0].addReplaced(labelled[images[0].tagName()])
 		r := s.describe(ctx, images[0], nil)
 		r.Signatures += len(images) - 1
 		size += r.Size - r.Omitted

@@ -20,7 +20,8 @@ func newImageList(present []Image) *imageList {
 	return l
 }
 
-// add puts img in place of any image with the same line. The platforms of one image add up.
+// add puts img in place of any image with the same line. The platforms of one image add up, and so do the images that
+// the line replaces.
 func (l *imageList) add(img Image) {
 	i, isListed := l.positions[img.line()]
 	if !isListed {
@@ -38,7 +39,25 @@ func (l *imageList) add(img Image) {
 		}
 		img.Private = img.Private || old.Private
 	}
+	img.addReplaced(l.images[i].Replaces)
 	l.images[i] = img
+}
+
+// digestsByLabel returns the digests of the images that were named by both a tag and a digest, by [Image.tagName].
+func digestsByLabel(images []Image) map[string][]digest.Digest {
+	all := map[string][]digest.Digest{}
+	for _, img := range images {
+		if img.Label != "" {
+			all[img.tagName()] = append(all[img.tagName()], img.Root.Digest)
+		}
+	}
+	return all
+}
+
+// addReplaced adds digests to img.Replaces. Those beyond maxReplaced are left out, and so stay pinned.
+func (img *Image) addReplaced(digests []digest.Digest) {
+	all := slices.Compact(slices.Sorted(slices.Values(slices.Concat(img.Replaces, digests))))
+	img.Replaces = all[:min(len(all), maxReplaced)]
 }
 
 // tagClaims maps HOST/REPO:TAG to the digest that the targets of an export name beside that tag. The digest is "" if

@@ -43,7 +43,7 @@ func (im *importing) importRelease(ctx context.Context, img Image) error {
 	if err != nil || img.isBeside() {
 		return err
 	}
-	return im.deps.Pinner.PinStoredRelease(ctx, img.exactName())
+	return im.deps.Pinner.PinStoredRelease(ctx, img.line(), img.Root.Digest)
 }
 
 // seed checks the copied files against the torrents that the author signed, and offers them to peers.

@@ -11,23 +11,33 @@ import (
 	"github.com/dockchains/dockchain/node/image"
 )
 
-// unpinReplaced ends the pins that earlier sticks have made under the tags of c, unless c names those images under the
-// same tag. It leaves out the tags in isIncomplete. The image that another registry's tag points to is unpinned only
-// when that tag moves. A release stays pinned while any tag points to it, because a pin of an earlier version of this
-// program has only the last of its names.
+// unpinReplaced ends the pins that earlier sticks have made under the tags of c, except the tags in isIncomplete.
+//
+// A pin by TAG@DIGEST may belong to another application, and the site cannot download its image again. So it ends only
+// if c replaces that digest. A pin by the tag alone ends when the tag moves, which importUpstream handles for other
+// registries. A release stays pinned while any tag points to it, because its pin may have only one of those names.
 func (im *importing) unpinReplaced(ctx context.Context, c Contents, isIncomplete map[string]bool) error {
-	replacements := map[string]Image{}
+	successors := map[string]Image{} // by tagName
+	isReplaced := map[string]bool{}  // by TAG@DIGEST
 	for _, img := range c.Images {
 		tag := img.tagName()
 		isLatest := !img.isRelease() || (im.isCurrent(ctx, img) && !im.deps.Syncer.FileDate(img.Author).After(c.Written))
 		if tag != "" && isLatest && !isIncomplete[tag] {
-			replacements[tag] = img
+			successors[tag] = img
 		}
+		for _, d := range img.Replaces {
+			isReplaced[tag+"@"+d.String()] = true
+		}
+	}
+	for _, img := range c.Images {
+		delete(isReplaced, img.line())
 	}
 	unpinned, err := im.deps.Pinner.UnpinNames(func(name string, root digest.Digest, isOnly bool) bool {
 		tag, _, isLabel := strings.Cut(name, "@")
-		img, isReplaced := replacements[tag]
-		if !isReplaced || im.isNamed[tag+"@"+root.String()] {
+		img, hasSuccessor := successors[tag]
+		isMovedRelease := !isLabel && img.isRelease() && !im.isNamed[tag+"@"+root.String()]
+		isOutdated := isReplaced[name] || isMovedRelease
+		if !hasSuccessor || !isOutdated {
 			return false
 		}
 		if img.isRelease() {
@@ -36,7 +46,7 @@ func (im *importing) unpinReplaced(ctx context.Context, c Contents, isIncomplete
 		ref := img.ref()
 		ref.Tag = image.ReferrersTag(root)
 		imported, _ := im.deps.Tags.Cached(ref)
-		return isLabel && (im.req.AllowOlder || !isOlder(img.Checked, imported.Date()))
+		return im.req.AllowOlder || !isOlder(img.Checked, imported.Date())
 	})
 	for _, pin := range unpinned {
 		im.noteUnpinned(pin)

@@ -84,13 +84,18 @@ func (im *importing) importUpstream(ctx context.Context, img Image) error {
 	if !hasTag || last.Root.Digest == img.Root.Digest {
 		return nil
 	}
+	if err := im.deps.Pinner.UnpinName(img.name(), last.Root.Digest); err != nil {
+		return err
+	}
+	old := img.name() + "@" + last.Root.Digest.String()
+	staysPinned := im.isNamed[old] || im.deps.Pins.IsPinned(last.Root.Digest)
 	if im.isForeign {
 		im.warn("%s was %s, and is now the file's image. If that is from elsewhere, import it with --as, and pin %[1]s again",
 			img.name(), last.Root.Digest)
-	} else if old := img.name() + "@" + last.Root.Digest.String(); img.Label != "" && !im.isNamed[old] {
+	} else if img.Label != "" && !staysPinned {
 		im.noteUnpinned(old)
 	}
-	return im.deps.Pinner.UnpinName(img.name(), last.Root.Digest)
+	return nil
 }
 
 // keep records the stored img with its attachments, and pins it.
@@ -110,11 +115,16 @@ func (im *importing) keep(ctx context.Context, img Image, origin access.Origin) 
 	if err := im.deps.Origins.Sync(); err != nil {
 		return err
 	}
-	name := img.line()
-	if img.Tag != "" {
-		name = img.name()
+	pin := func(name string) error {
+		return im.deps.Pinner.PinStored(ctx, name, img.Root.Digest, platformNames(platforms))
 	}
-	return im.deps.Pinner.PinStored(ctx, name, img.Root.Digest, platformNames(platforms))
+	if err := pin(img.line()); err != nil {
+		return err
+	}
+	if img.Label != "" && img.Tag != "" { // the tag is a name of its own, which may move on without the label
+		return pin(img.name())
+	}
+	return nil
 }
 
 // originOf returns the origin that decides who may read img inside the site.

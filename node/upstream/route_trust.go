@@ -50,6 +50,7 @@ func (c *Client) Route(ctx context.Context, ref Ref) machine.Route {
 		HasMirrors:     c.hasPassedOnHosts(r),
 		HasFreeMirror:  slices.ContainsFunc(r.mirrors, isFree),
 		VerifiesServer: err == nil && !slices.ContainsFunc(others.reachable(ref), c.resolvesUnverified),
+		IsReplaced:     r.instead,
 	}
 	r, err = c.clientRouteOf(ref)
 	route.IsAlias = err != nil || r.server.ns != "" || (len(r.mirrors) > 0 && !c.isRealRegistry(ctx, ref))

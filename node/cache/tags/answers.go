@@ -62,7 +62,16 @@ func (ts *Resolver) refusalIn(who access.Requester, ref upstream.Ref, a answer) 
 	if a.refusalFor(false) == nil {
 		return nil // spares the lookup of logins
 	}
-	return a.refusalFor(ts.usesLogin(who, ref))
+	// A replaced registry has another address, for which the node may have no login. The outage drill relies on such an
+	// address. The node's user must not inherit the refusals of those who could not use its login.
+	keepsLogin := who.Identity().Node && a.showsLogin() && ts.route(ref).IsReplaced
+	return a.refusalFor(keepsLogin || ts.usesLogin(who, ref))
+}
+
+// showsLogin reports whether the node had a login when it got a. Without one, every refusal is also the node's own.
+func (a answer) showsLogin() bool {
+	isRefusedToOthers := a.Anonymous != nil && a.Node == nil
+	return isRefusedToOthers || a.neededLogin()
 }
 
 func imageName(ref upstream.Ref, d digest.Digest) string { return ref.Repository() + "@" + d.String() }

@@ -6,4 +6,5 @@ type Route struct {
 	HasFreeMirror  bool // a mirror of any kind has announced no pull limit
 	VerifiesServer bool // all other endpoints must present a valid certificate
 	IsAlias        bool // the clients never reach a registry of this name
+	IsReplaced     bool // the node's own settings name another server for the registry
 }

@@ -18,7 +18,6 @@ import (
 	"github.com/dockchains/dockchain/node/traffic/access"
 	"github.com/dockchains/dockchain/node/traffic/transfers"
 	"github.com/dockchains/dockchain/node/trust/trustpolicy"
-	"github.com/dockchains/dockchain/node/upkeep/retention"
 	"github.com/dockchains/dockchain/node/upstream/machine"
 )
 
@@ -78,10 +77,6 @@ func (n *Network) buildMirror() (err error) {
 		Content:   n.Content,
 		Gates:     n.Gates,
 	}, n.serviceLog)
-	n.PinState, err = retention.OpenPinState(n.cfg.Storage, n.Store.Storage())
-	if err != nil {
-		return err
-	}
 	n.buildTags(answers)
 	n.Puller = mirror.NewPuller(mirror.PullerDeps{
 		Me:           n.Me,

@@ -32,6 +32,7 @@ func (n *Network) buildOverview() error {
 		Records:        n.Store.Upstream(),
 		Version:        n.dataVersion,
 		Released:       n.releasedDigest,
+		PinnedInOutage: n.Fetcher.PinnedInOutage,
 		IsRevoked:      n.isRevoked,
 		IsUnmet:        n.NameResolver.IsUnmet,
 		CheckRules:     n.checkStoredSignatures,

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/serve/imageio"
 	"github.com/dockchains/dockchain/node/store/blobs"
+	"github.com/dockchains/dockchain/node/upkeep/retention"
 	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
 )
 
@@ -59,6 +60,10 @@ func (n *Network) buildImages() (err error) {
 		Content:   n.Content,
 		Gates:     n.Gates,
 	}, n.serviceLog)
+	n.PinState, err = retention.OpenPinState(n.cfg.Storage, n.Store.Storage())
+	if err != nil {
+		return err
+	}
 	n.Fetcher = fetch.NewFetcher(fetch.FetcherDeps{
 		Hosts:       n.Hosts,
 		Keepers:     n.Keepers,
@@ -92,6 +97,7 @@ func (n *Network) buildImages() (err error) {
 		Updater:     n.Updater,
 		Documents:   n.Documents,
 
+		PinnedAs:      n.PinState.ReleasesPinnedAs,
 		AwaitDownload: n.remote.AwaitDownload,
 		LayerOpener:   n.remote.LayerOpener,
 	}, n.serviceLog)

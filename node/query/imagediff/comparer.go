@@ -151,6 +151,9 @@ func (c *Comparer) openRelease(ctx context.Context, t authorlog.Target) (openIma
 		}
 		return openImage{}, err
 	}
+	if got.MovedTo != "" {
+		return openImage{}, fmt.Errorf("%w: nobody sends %s, which is now %s", api.ErrTimeout, t.Text, got.MovedTo)
+	}
 	if t.Magnet == nil {
 		t.Ref.Tag, t.Ref.Digest = "", got.Root.Digest
 	}

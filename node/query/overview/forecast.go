@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/opencontainers/go-digest"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dockchains/dockchain/node/api"
@@ -160,7 +161,7 @@ func (r *Reader) resolve(ctx context.Context, used []usedImage, withSite bool) (
 	for i, u := range used {
 		switch ref, err := upstream.ParseRef(u.Name); {
 		case err != nil:
-			questions[i].Digest = cmp.Or(r.deps.Released(ctx, u.Name), u.Digest)
+			questions[i].Digest = cmp.Or(pinnedOnAll(offers[i]), r.deps.Released(ctx, u.Name), u.Digest)
 		case ref.Digest != "":
 			questions[i].Digest = ref.Digest
 		default:
@@ -169,6 +170,15 @@ func (r *Reader) resolve(ctx context.Context, used []usedImage, withSite bool) (
 		}
 	}
 	return questions, offers, err
+}
+
+// pinnedOnAll returns the pinned release to which this node falls back, if every member has one. Otherwise it returns
+// "", because some member has or needs the current release.
+func pinnedOnAll(all []outlook) digest.Digest {
+	if slices.ContainsFunc(all, func(o outlook) bool { return o.Pinned == "" }) {
+		return ""
+	}
+	return all[0].Pinned
 }
 
 // newestOffer prefers offers under a waiver to refusals, which may only show that a member has no login.

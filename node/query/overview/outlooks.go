@@ -38,6 +38,8 @@ type (
 	outlook struct {
 		tags.Outlook
 		Offer tags.Offer `json:"offer,omitzero"`
+		// Pinned is the earlier release that the member would serve for a published tag whose current one it lacks.
+		Pinned digest.Digest `json:"pinned,omitempty"`
 		// HasRule means that the image needs signatures on that member, and Unsigned that it stores too few.
 		HasRule  bool `json:"rule,omitempty"`
 		Unsigned bool `json:"unsigned,omitempty"`
@@ -66,7 +68,7 @@ func decodeOutlookResponse(b []byte, n int) (a outlookResponse, err error) {
 	isValid := func(o *outlook) bool {
 		public := o.Offer.ForOutsiders
 		hasValidOffers := isOffer(o.Offer) && (public == nil || isOffer(*public))
-		return hasValidOffers && isObstacle(o.Obstacle) && len(o.Lacks) <= listing.MaxLacking
+		return hasValidOffers && isOptionalDigest(o.Pinned) && isObstacle(o.Obstacle) && len(o.Lacks) <= listing.MaxLacking
 	}
 	if json.Unmarshal(b, &a) != nil || len(a.Images) != n || !checkAll(a.Images, n, isValid) {
 		return outlookResponse{}, fmt.Errorf("%w: a member sent invalid outlooks", api.ErrMalformed)
@@ -96,6 +98,8 @@ func (r *Reader) handleOutlook(ctx context.Context, _ peer.ID, req []byte) ([]by
 // outlook answers q for this node.
 func (r *Reader) outlook(ctx context.Context, q question) (o outlook) {
 	switch ref, err := upstream.ParseRef(q.Name); {
+	case err != nil && q.Digest == "":
+		o.Pinned = r.deps.PinnedInOutage(ctx, q.Name)
 	case err != nil: // a published image needs no registry
 	case q.Digest == "":
 		o.Offer = r.deps.Forecaster.Offer(ctx, ref)

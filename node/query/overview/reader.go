@@ -55,6 +55,8 @@ type Deps struct {
 	GlobalName func(name string) string
 	// Released returns the digest that the name of a published image means, or "".
 	Released func(ctx context.Context, name string) digest.Digest
+	// PinnedInOutage returns the earlier, pinned release that such a name means while nobody sends that digest, or "".
+	PinnedInOutage func(ctx context.Context, name string) digest.Digest
 	// IsRevoked reports whether the image d is refused as name, because its author or the owner of its namespace has
 	// revoked it.
 	IsRevoked func(ctx context.Context, name string, d digest.Digest) bool

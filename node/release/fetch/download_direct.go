@@ -20,7 +20,11 @@ const hedgeRate = 16 << 10
 
 // fetchDirect downloads a small blob with a single request, trying peers until one has it or ctx ends.
 func (d *download) fetchDirect(ctx context.Context, want digest.Digest, size int64) error {
-	isHere := func() bool { return d.hasBlob(want, size) }
+	return d.fetchSmallUnless(ctx, want, size, func() bool { return d.hasBlob(want, size) })
+}
+
+// fetchSmallUnless downloads a small blob from a peer or a server, unless isHere returns true first.
+func (d *download) fetchSmallUnless(ctx context.Context, want digest.Digest, size int64, isHere func() bool) error {
 	if isHere() {
 		return nil
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/opencontainers/go-digest"
+
 	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -55,6 +57,8 @@ type FetcherDeps struct {
 	Updater     *delta.Updater
 	Documents   *documents.Service
 
+	// PinnedAs returns the images that the user has pinned as AUTHOR-ID/REPO:TAG.
+	PinnedAs func(tag string) []digest.Digest
 	// AwaitDownload counts bytes that came by HTTPS, and waits until the rate limits allow more. It is nil offline.
 	AwaitDownload func(ctx context.Context, bytes int)
 	LayerOpener   LayerOpener // passes on layers that do not fit; nil if the node is offline

@@ -54,9 +54,9 @@ func (f *Fetcher) PullReleased(ctx context.Context, req transfers.PullRequest) (
 	o := f.TrackPull(req, repo)
 	endPhase := f.deps.Transfers.PullList.StartPhase(o, transfers.PhaseResolve)
 	f.deps.Syncer.AskKeeperIfStale(ctx, t.Author)
-	root, err := f.pullLatest(ctx, req, t, o)
+	got, err := f.pullOrFallBack(ctx, req, t, o)
 	endPhase()
-	got := transfers.Pulled{Root: root, OutdatedLog: f.deps.Catalog.Outdated(t.Author)}
+	got.OutdatedLog = f.deps.Catalog.Outdated(t.Author)
 	hasOutage := got.OutdatedLog != "" && f.deps.Catalog.Behind(t.Author) == ""
 	if hasOutage && errors.Is(err, api.ErrTimeout) { // nobody sends a revoked image, and a 404 would hide the reason
 		err = fmt.Errorf("%w whether the image is revoked: %s; %w", api.ErrUnchecked, got.OutdatedLog, err)

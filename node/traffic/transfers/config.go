@@ -111,10 +111,16 @@ type Pulled struct {
 	InOutage bool
 	// OutdatedLog is a warning if the log of the image's author may lack a revocation, with the date of what it has.
 	OutdatedLog string
+	// MovedTo is the digest to which the tag's author has moved it, if nobody sends that release. Root is then the
+	// earlier release that is pinned under the tag.
+	MovedTo string
 }
 
 // Old returns a warning for users if the tag was resolved from stale data, and "" otherwise.
 func (p Pulled) Old() string {
+	if p.MovedTo != "" {
+		return "its author has moved this tag to " + p.MovedTo + ", which nobody sends now; this is the pinned release"
+	}
 	if p.Stale.IsZero() {
 		return ""
 	}

@@ -66,7 +66,8 @@ docker-archive:FILE:NAME:TAG, as with skopeo.
 --with-signatures writes a stick for a site without a network, which dockchain pin imports there. It
 has the images under their own names, their signatures, and their authors' logs with all revocations.
 It takes several targets and --file, and goes on after an image that fails; the exit code is then 3.
-An export into an existing stick implies the flag. --since leaves out the layers of an earlier stick.`,
+An export into an existing stick implies the flag. --since leaves out the layers of an earlier stick.
+The import then unpins the TAG@DIGEST images of that stick which the new one replaces.`,
 		Example: `  dockchain fetch 'magnet:?xt=urn:btih:0123456789abcdef0123456789abcdef01234567' --load
   dockchain fetch alice/debian:12 --export oci:./debian
   dockchain fetch alice/debian:12 --export docker-archive:debian.tar:debian:bookworm

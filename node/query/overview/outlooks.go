@@ -68,7 +68,8 @@ func decodeOutlookResponse(b []byte, n int) (a outlookResponse, err error) {
 	isValid := func(o *outlook) bool {
 		public := o.Offer.ForOutsiders
 		hasValidOffers := isOffer(o.Offer) && (public == nil || isOffer(*public))
-		return hasValidOffers && isOptionalDigest(o.Pinned) && isObstacle(o.Obstacle) && len(o.Lacks) <= listing.MaxLacking
+		hasValidAnswers := hasValidOffers && isOptionalDigest(o.Pinned)
+		return hasValidAnswers && isObstacle(o.Obstacle) && len(o.Lacks) <= listing.MaxLacking
 	}
 	if json.Unmarshal(b, &a) != nil || len(a.Images) != n || !checkAll(a.Images, n, isValid) {
 		return outlookResponse{}, fmt.Errorf("%w: a member sent invalid outlooks", api.ErrMalformed)

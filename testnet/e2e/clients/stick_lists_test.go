@@ -112,6 +112,7 @@ type journey struct {
 	named    map[digest.Digest]bool // by any line so far
 	untagged map[digest.Digest]bool // by a line that gave it no tag
 	replaced map[digest.Digest]bool // a tag has moved away from it
+	labelled []*content             // named by TAG@DIGEST since the last stick with --since
 }
 
 func newJourney(l *stickLab, seed int) *journey {
@@ -166,6 +167,9 @@ func (j *journey) carry(name, flags string) string {
 	imported, code := j.try(j.ship, "dockchain pin "+kind+name)
 	if code != 0 {
 		j.t.Errorf("the %s import exits with %d, want 0", name, code)
+	}
+	if strings.Contains(flags, "--since") {
+		j.labelled = nil
 	}
 	j.record(lines)
 	j.checkPulls(lines)
@@ -239,6 +243,9 @@ func (j *journey) signRandomly(root *content) *content {
 func (j *journey) record(lines []listLine) {
 	for _, line := range lines {
 		j.named[line.image.Digest] = true
+		if line.tag != "" && line.hasDigest {
+			j.labelled = append(j.labelled, line.image)
+		}
 		isClaimed := slices.ContainsFunc(lines, func(other listLine) bool {
 			return other.image.repo == line.image.repo && other.tag == line.tag && other.image != line.image
 		})
@@ -306,6 +313,9 @@ func (j *journey) checkPins(lines []listLine) {
 	for _, c := range j.tags {
 		inUse[c.Digest] = c
 	}
+	for _, c := range j.labelled {
+		inUse[c.Digest] = c
+	}
 	missing := maps.Clone(inUse)
 	for _, pin := range listed.Pins {
 		delete(missing, pin.Digest)
@@ -319,7 +329,7 @@ func (j *journey) checkPins(lines []listLine) {
 		}
 	}
 	for _, c := range missing {
-		j.t.Errorf("pin ls lacks %s, want it pinned because a tag or the last list names it", c)
+		j.t.Errorf("pin ls lacks %s, want it pinned because a tag or a list names it", c)
 	}
 }
 

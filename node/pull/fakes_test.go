@@ -210,6 +210,8 @@ func (s *fakeSources) FetchReleased(
 	return api.Fetched{Magnet: "magnet:?xt=urn:btih:" + infohash}, s.deliver("release", req.Target, err)
 }
 
+func (*fakeSources) CheckRepository(context.Context, share.SharedName) error { return nil }
+
 func (s *fakeSources) FetchShared(
 	ctx context.Context, _ share.SharedName, req api.FetchRequest, check fetch.Approve, _ func(api.Progress),
 ) (api.Fetched, error) {

@@ -19,6 +19,9 @@ type Options struct {
 	// SkipRules, if set, is the reason to skip the user's trust rules. The blocklist and release validation always
 	// apply.
 	SkipRules Exemption
+	// ForPulls marks a fetch that prepares for pulls by the same name. As in a pull, a digest must then belong to its
+	// repository. Other fetches may choose any share by its digest.
+	ForPulls bool
 	// Progress, if not nil, receives the progress of a fetch or download.
 	Progress func(api.Progress)
 	// OnFetched, if not nil, is called after a successful fetch of an image that has a torrent.

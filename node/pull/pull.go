@@ -122,6 +122,11 @@ func (s *Service) fetch(ctx context.Context, req api.FetchRequest, opts Options)
 	if err != nil {
 		return api.Fetched{}, err
 	}
+	if ok && opts.ForPulls {
+		if err := s.deps.Shares.CheckRepository(ctx, shared); err != nil {
+			return api.Fetched{}, err
+		}
+	}
 	if ok {
 		var subject fetch.Subject
 		check := s.checkUpstream(shared.String(), opts)

@@ -114,6 +114,7 @@ type Mirror interface {
 // Shares downloads whole images that come from other registries. See [share.Sharer].
 type Shares interface {
 	Lookup(target string) (name share.SharedName, ok bool, err error)
+	CheckRepository(context.Context, share.SharedName) error
 	FetchShared(ctx context.Context, name share.SharedName, req api.FetchRequest,
 		check fetch.Approve, report func(api.Progress)) (api.Fetched, error)
 	FetchUpstream(ctx context.Context, ref upstream.Ref, d digest.Digest, req api.FetchRequest,

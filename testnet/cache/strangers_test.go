@@ -114,6 +114,29 @@ func TestRefusalIsNoReasonToAskStrangers(t *testing.T) {
 	})
 }
 
+// Pins and preheats are for pulls, which would refuse the digest.
+func TestOnlyFetchChoosesStrangersDigest(t *testing.T) {
+	for _, status := range []int{http.StatusNotFound, http.StatusServiceUnavailable} {
+		t.Run(http.StatusText(status), func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				l := newStrangerLab(t)
+				l.registry.Fail(status)
+				name := l.app.ByDigest()
+				all, err := l.cache.API().Preheat(t.Context(), api.PreheatRequest{Images: []string{name}}, nil)
+				if err == nil && all[0].State == api.FetchDone {
+					t.Error("it is preheated")
+				}
+				if err := l.fetch(name); err != nil {
+					t.Errorf("fetch: %v", err)
+				}
+				if l.pin(name) == nil {
+					t.Error("it is pinned")
+				}
+			})
+		})
+	}
+}
+
 func TestNamedAuthorServesPulls(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		l := newStrangerLab(t)

@@ -70,6 +70,14 @@ func (s *Sharer) Lookup(target string) (name SharedName, ok bool, err error) {
 	return SharedName{ref, sharers, more}, len(sharers) > 0 || upstream.IsHost(first), nil
 }
 
+// CheckRepository fails if name has a digest that a pull could not get from that repository.
+func (s *Sharer) CheckRepository(ctx context.Context, name SharedName) error {
+	if name.ref.Digest == "" {
+		return nil
+	}
+	return s.deps.Puller.CheckRepository(ctx, access.As(access.Local), name.ref)
+}
+
 // FetchShared fetches an image from the nodes that share it, even if its registry no longer serves it. It falls back
 // to [Sharer.FetchUpstream] if nobody shares the image or the sharers time out. If only strangers share the image, the
 // registry comes first: see [mirror.Puller.UsesStrangers]. A digest that the registry lacks is the user's own choice
@@ -118,10 +126,15 @@ func (s *Sharer) FetchShared(
 	if !isChosen && !s.deps.Puller.UsesStrangers(ref, err) {
 		return got, err
 	}
-	if all, allErr := s.findShared(ref, root, req.Platform, true); allErr == nil {
-		return s.fromSharers(ctx, all, false, req, approve, report)
+	all, unshared := s.findShared(ref, root, req.Platform, true)
+	if unshared != nil {
+		return got, err
 	}
-	return got, err
+	if isChosen {
+		warning := fmt.Sprintf("%s does not provide %s, so only strangers say that it belongs there", ref.Host, ref)
+		report(api.Progress{Step: "find", Item: ref.String(), Warning: warning})
+	}
+	return s.fromSharers(ctx, all, false, req, approve, report)
 }
 
 // confirm asks ref's registry whether it has the image, so that clients can pull it under that name in an outage. The

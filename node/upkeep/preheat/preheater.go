@@ -175,7 +175,7 @@ func (h *Preheater) fetch(ctx context.Context, q query, pt *download) error {
 	}
 	pt.update(func() { pt.running = true })
 	req := api.FetchRequest{Target: q.Image, Platform: q.Platform, Load: q.Load}
-	got, err := h.deps.Pulls.Fetch(transfers.WithBackground(ctx), req, pull.Options{Progress: pt.progress})
+	got, err := h.deps.Pulls.Fetch(transfers.WithBackground(ctx), req, pull.Options{ForPulls: true, Progress: pt.progress})
 	pt.update(func() { pt.result, pt.took = got, time.Since(pt.began) })
 	return err
 }

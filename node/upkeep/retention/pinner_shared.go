@@ -58,6 +58,9 @@ func (pn *Pinner) pinThirdParty(
 	if err == nil || isRefused || ctx.Err() != nil || rec.platforms != nil {
 		return got, err
 	}
+	if ref.Digest != "" && got.Digest == "" { // the repository may lack it, so pulls would refuse the pinned image
+		return got, err
+	}
 	resolved := got.Digest != "" && !req.NoFetch
 	// The registry has said which image the tag points to now. Accept a shared copy only of that image, and not of one
 	// that the tag pointed to earlier.
@@ -65,7 +68,7 @@ func (pn *Pinner) pinThirdParty(
 		req.Target = ref.Name() + "@" + got.Digest.String()
 		_, sharers := pn.sharedAs(req.Target)
 		isNamed := len(sharers) > 0 && sharers[0].Trusted
-		if !isNamed && ref.Digest == "" && !pn.deps.Puller.UsesStrangers(ref, err) {
+		if !isNamed && !pn.deps.Puller.UsesStrangers(ref, err) {
 			return got, err
 		}
 	}

@@ -87,7 +87,8 @@ func (n *Network) Fetch(ctx context.Context, req api.FetchRequest, report func(a
 
 // Endorse signs an endorsement of an image, which may be a release, a pushed image, or one of another registry.
 func (n *Network) Endorse(ctx context.Context, req api.EndorseRequest) (api.Said, error) {
-	return n.Signer.Endorse(ctx, req, signing.Sources{Registries: n.Puller, Local: n.pushed})
+	sources := signing.Sources{Registries: n.Puller, Local: n.pushed, CheckOwner: n.Pulls.CheckOwner}
+	return n.Signer.Endorse(ctx, req, sources)
 }
 
 // Attest signs an attestation about an image, which it finds as [Network.Endorse] does.

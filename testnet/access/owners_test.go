@@ -90,6 +90,8 @@ func TestOwnersRevocationCoversStoredImages(t *testing.T) {
 		}
 		_, err := l.bob.API().Share(t.Context(), api.ShareRequest{Name: bad.Name}, nil)
 		wantError(t, "share", err, api.ErrRejected, revocationReason)
+		_, err = l.bob.API().Endorse(t.Context(), api.EndorseRequest{Target: bad.Name})
+		wantError(t, "endorse", err, api.ErrRejected, revocationReason)
 		got, err := l.bob.API().ImportStick(t.Context(), api.StickImportRequest{Source: stick}, nil)
 		if err != nil || len(got.Images) != 1 || !strings.Contains(got.Images[0].Error, revocationReason) {
 			t.Errorf("ImportStick() = %+v, %v; want the image refused as revoked", got, err)

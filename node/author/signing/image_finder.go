@@ -20,6 +20,8 @@ import (
 type Sources struct {
 	Registries Registries
 	Local      LocalRegistry // looks up images pushed to this node; nil if the node accepts no pushes
+	// CheckOwner, if set, refuses a registry's image that the owner of its name has revoked.
+	CheckOwner func(context.Context, upstream.Ref, digest.Digest) error
 }
 
 // Registries looks up images in upstream registries.
@@ -87,9 +89,9 @@ func (i imageFinder) find(ctx context.Context, text string) (signTarget, error) 
 	case here:
 		return i.findOwn(ctx, "", name)
 	case !several:
-		return upstreamImage(ctx, "docker.io/"+name, i.sources.Registries)
+		return i.upstreamImage(ctx, "docker.io/"+name)
 	case upstream.IsHost(first):
-		return upstreamImage(ctx, name, i.sources.Registries)
+		return i.upstreamImage(ctx, name)
 	}
 	img, err := i.findOwn(ctx, "", name)
 	if api.IsNotFound(err) {
@@ -100,14 +102,19 @@ func (i imageFinder) find(ctx context.Context, text string) (signTarget, error) 
 
 // upstreamImage resolves name in its upstream registry. A reference with a digest succeeds only if its repository is
 // known to have that image.
-func upstreamImage(ctx context.Context, name string, r Registries) (signTarget, error) {
+func (i imageFinder) upstreamImage(ctx context.Context, name string) (signTarget, error) {
 	ref, err := upstream.ParseRef(name)
 	if err != nil {
 		return signTarget{}, fmt.Errorf("%w: %w", api.ErrBadRequest, err)
 	}
-	d, err := r.DigestToSign(ctx, ref)
+	d, err := i.sources.Registries.DigestToSign(ctx, ref)
 	if err != nil {
 		return signTarget{}, fmt.Errorf("asking for %s: %w", ref, err)
+	}
+	if i.sources.CheckOwner != nil {
+		if err := i.sources.CheckOwner(ctx, ref, d); err != nil {
+			return signTarget{}, err
+		}
 	}
 	root, repo, _ := strings.Cut(ref.Repository(), "/")
 	return signTarget{root: root, name: repo, digest: d}, nil
@@ -172,7 +179,7 @@ func (i imageFinder) findByDigest(ctx context.Context, d digest.Digest) (signTar
 	}
 	var all []signTarget
 	for _, name := range pulled {
-		img, err := upstreamImage(ctx, name+"@"+d.String(), i.sources.Registries)
+		img, err := i.upstreamImage(ctx, name+"@"+d.String())
 		if api.IsNotFound(err) {
 			continue // a pull under a name does not show that the repository has the image
 		}

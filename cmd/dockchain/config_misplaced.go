@@ -36,16 +36,34 @@ func (keys configKeys) misplacedAt(path []string, v any, t reflect.Type) (all []
 		for _, name := range slices.Sorted(maps.Keys(table)) {
 			at := append(slices.Clip(path), name)
 			inTable := slices.IndexFunc(declared, func(k configKey) bool { return k.path[1] == normalizeKey(name) })
-			inNode := keys.index("", name)
 			switch {
-			case inTable >= 0 && declared[inTable].typ.Kind() == reflect.Struct:
+			case inTable < 0:
+				all = append(all, keys.nodeKeysAt(at, "", table[name])...)
+			case declared[inTable].typ.Kind() == reflect.Struct:
 				all = append(all, keys.misplacedAt(at, table[name], declared[inTable].typ)...)
-			case inTable < 0 && inNode >= 0:
-				all = append(all, misplacedKey{path: at, key: keys[inNode], value: table[name]})
 			}
 		}
 	}
 	return all
+}
+
+// nodeKeysAt returns the keys of the node that value sets at path. table is the part before a dot, as in storage.quota.
+func (keys configKeys) nodeKeysAt(path []string, table string, value any) (all []misplacedKey) {
+	name := path[len(path)-1]
+	if dotted, ok := value.(map[string]any); ok && table == "" && keys.isTable(name) {
+		for _, inner := range slices.Sorted(maps.Keys(dotted)) {
+			all = append(all, keys.nodeKeysAt(append(slices.Clip(path), inner), name, dotted[inner])...)
+		}
+		return all
+	}
+	i := keys.index(table, name)
+	if i < 0 && table == "" { // a key of another table, such as quota
+		i = slices.IndexFunc(keys, func(k configKey) bool { return k.path[len(k.path)-1] == normalizeKey(name) })
+	}
+	if i < 0 {
+		return nil
+	}
+	return []misplacedKey{{path: path, key: keys[i], value: value}}
 }
 
 // A misplacedKeyError is the error of a configuration file with misplaced keys.

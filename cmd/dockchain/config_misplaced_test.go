@@ -17,6 +17,8 @@ func TestHintMovesMisplacedKeys(t *testing.T) {
 		{"mdns = true\n" + window + window + "MDNS = false\nstorage_quota = '5GB'\n", "mdns", "false\n"},
 		{window + "serve = ['10.0.0.0/8', 'private']\n", "serve", "10.0.0.0/8\nprivate\n"},
 		{endpoint + "[notifications.endpoints.ignore]\nkeep_seeders = 3\n", "storage.keep_seeders", "3\n"},
+		{window + "storage.quota = '5GB'\n", "storage.quota", "5GB\n"},
+		{window + "quota = '5GB'\n", "storage.quota", "5GB\n"},
 		// These need an editor.
 		{text: window + "proxy = 'http://ann:secret@proxy.example'\n"},
 		{text: window + "mdns = true\nform = '08:00'\n"},

@@ -26,11 +26,12 @@ var (
 )
 
 // InNetwork returns text with --network in each command that needs it. The flag goes before the command's name, because
-// prose does not show where the arguments end. If network is "", text is unchanged.
+// prose does not show where the arguments end. Suggested names get it too. If network is "", text is unchanged.
 func InNetwork(text, network string) string {
 	if network == "" {
 		return text
 	}
+	text = strings.Replace(text, "; similar names: ", "; similar names with --network "+network+": ", 1)
 	var b strings.Builder
 	written := 0
 	for _, match := range commandRegexp().FindAllStringSubmatchIndex(text, -1) {

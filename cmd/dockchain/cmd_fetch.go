@@ -153,6 +153,7 @@ func runFetch(ctx context.Context, g *global, o fetchOptions, target string) err
 			return err
 		}
 		req.Target = target
+		req.AwaitAttached = own // that node stops with the command
 		warned := !own && g.warnNoPeers(ctx, c, target)
 		err := withFiles(ctx, c, req.Export, true, func(c *api.Client) error {
 			return withEngine(ctx, c, req.Load, fetch)

@@ -27,6 +27,8 @@ type FetchRequest struct {
 	Export string `json:"export,omitempty"`
 	// Platform fetches only this platform, os/arch[/variant]. "": all of them.
 	Platform string `json:"platform,omitempty"`
+	// AwaitAttached waits for a release's signatures and attestations while they arrive, and not only for a second.
+	AwaitAttached bool `json:"await_attached,omitempty"`
 	// Behind marks a background fetch, which does not take priority over other transfers.
 	Behind bool `json:"-"`
 	// Resumes marks the download of what a pull has left for later. Like that pull, it goes on if the author's keeper fails.

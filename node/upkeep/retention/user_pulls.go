@@ -45,13 +45,9 @@ func (p *UserPulls) Fetch(ctx context.Context, req api.FetchRequest, opts pull.O
 		return got, err
 	}
 	report := transfers.Reporter(opts.Progress)
-	isComplete := p.cacheReferrers(ctx, got, report)
-	if !isComplete {
-		report(api.Progress{
-			Step:    "find",
-			Item:    "signatures",
-			Warning: "some signatures or attestations of " + got.Ref + " have not arrived; fetch it again later",
-		})
+	if gap := p.cacheReferrers(ctx, got, req.AwaitAttached, report); gap != "" {
+		warning := "some signatures or attestations of " + got.Ref + " " + string(gap)
+		report(api.Progress{Step: "find", Item: "signatures", Warning: warning})
 	}
 	return got, nil
 }

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/opencontainers/go-digest"
@@ -22,7 +21,7 @@ import (
 )
 
 const (
-	// referrerPatience is how long a fetch waits while no byte of a referrer arrives. The manual promises a second.
+	// referrerPatience is how long a fetch waits for referrers. The manual promises a second.
 	referrerPatience = 900 * time.Millisecond
 	// After that, the downloads go on in the background for up to referrerLinger. Each ends after referrerTimeout
 	// without progress.
@@ -33,6 +32,15 @@ const (
 	maxReferrers, parallelReferrers = 256, 8
 )
 
+// A referrerGap says why a fetch ends without some referrers. It is "" if none is missing.
+type referrerGap string
+
+const (
+	gapAbsent   referrerGap = "have not arrived; fetch it again later"
+	gapArriving referrerGap = "are still arriving; keep the node running"
+	gapTooLarge referrerGap = "are too large for the cache; pin the image to keep them"
+)
+
 // A referrerFetch downloads the referrers of one fetched release: its own, those of its platforms, and theirs in turn.
 // Unlike those of a pin, they are only cached. linkReleasedAttachments evicts them with the image.
 type referrerFetch struct {
@@ -41,20 +49,32 @@ type referrerFetch struct {
 	progress chan api.Progress // to the fetch that waits
 	left     chan struct{}     // closed once it no longer does
 	running  sync.WaitGroup
-	hasGaps  atomic.Bool
 
 	mu    sync.Mutex
 	taken map[metainfo.Infohash]bool
 	bytes int64 // of taken
+	gap   referrerGap
 }
 
-// cacheReferrers downloads the referrers of got, if that is a release, and reports whether none is missing. It waits as
-// long as bytes arrive, because a temporary node stops after the fetch. It finds the referrers in the local log, so a
-// release without any costs no request.
-func (p *UserPulls) cacheReferrers(ctx context.Context, got api.Fetched, report func(api.Progress)) (isComplete bool) {
+func (f *referrerFetch) setGap(gap referrerGap) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.gap = gap
+}
+
+func (f *referrerFetch) lastGap() referrerGap {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.gap
+}
+
+// cacheReferrers downloads the referrers of got, if that is a release, and says why any are missing. It waits for
+// referrerPatience, and with await for as long as bytes arrive. It finds the referrers in the local log, so a release
+// without any costs no request.
+func (p *UserPulls) cacheReferrers(ctx context.Context, got api.Fetched, await bool, report func(api.Progress)) referrerGap {
 	link, err := metainfo.ParseMagnet(got.Magnet)
 	if err != nil || got.Author == "" || got.SharedBy != "" {
-		return true
+		return ""
 	}
 	repo, _, _ := strings.Cut(link.Name, ":")
 	subject := release{
@@ -73,7 +93,7 @@ func (p *UserPulls) cacheReferrers(ctx context.Context, got api.Fetched, report 
 	defer close(f.left)
 	referrers := f.take(ctx, subject)
 	if len(referrers) == 0 {
-		return !f.hasGaps.Load()
+		return f.lastGap()
 	}
 	run := func(ctx context.Context, _ *transfers.Task[*referrerFetch]) error {
 		// On a full node, the referrers must not displace their image.
@@ -84,23 +104,30 @@ func (p *UserPulls) cacheReferrers(ctx context.Context, got api.Fetched, report 
 	}
 	task, leave, err := p.referrers.Join(rand.Text(), func() *referrerFetch { return f }, run)
 	if err != nil {
-		return false
+		return gapAbsent
 	}
 	defer leave()
 	idle := time.NewTimer(referrerPatience)
 	defer idle.Stop()
-	onProgress := transfers.OnAdvance(func() { idle.Reset(referrerPatience) })
+	unfinished := gapAbsent
+	onProgress := transfers.OnAdvance(func() {
+		if await {
+			idle.Reset(referrerPatience)
+		} else {
+			unfinished = gapArriving
+		}
+	})
 	for {
 		select {
 		case now := <-f.progress:
 			onProgress(now)
 			report(now)
 		case <-task.Done:
-			return !f.hasGaps.Load()
+			return f.lastGap()
 		case <-idle.C:
-			return false
+			return unfinished
 		case <-ctx.Done():
-			return false
+			return gapAbsent
 		}
 	}
 }
@@ -113,7 +140,7 @@ func (f *referrerFetch) take(ctx context.Context, subject release) (taken []rele
 	found, err := pn.releases.referrersOf(subject.author, subject.repo, disk.blobsOf(subject))
 	if err != nil {
 		pn.log.Warn("cannot look up the signatures of an image", "digest", subject.digest, "err", err)
-		f.hasGaps.Store(true)
+		f.setGap(gapAbsent)
 	}
 	found = slices.DeleteFunc(found, func(r release) bool { return r.revoked || disk.isRemoved(r) })
 	slices.SortStableFunc(found, func(a, b release) int { return cmp.Compare(a.size, b.size) })
@@ -121,7 +148,11 @@ func (f *referrerFetch) take(ctx context.Context, subject release) (taken []rele
 	defer f.mu.Unlock()
 	for _, r := range found {
 		fits := r.size <= maxAttachedBytes-f.bytes && len(f.taken) <= maxReferrers
-		if fits && !f.taken[r.infohash] {
+		switch {
+		case f.taken[r.infohash]:
+		case !fits:
+			f.gap = gapTooLarge
+		default:
 			f.taken[r.infohash] = true
 			f.bytes += r.size
 			taken = append(taken, r)
@@ -144,7 +175,7 @@ func (f *referrerFetch) start(ctx context.Context, referrers []release) {
 				f.start(ctx, f.take(ctx, r))
 			case !isRefused:
 				f.pulls.pinner.log.Debug("cannot cache a referrer", "digest", r.digest, "err", err)
-				f.hasGaps.Store(true)
+				f.setGap(gapAbsent)
 			}
 		})
 	}

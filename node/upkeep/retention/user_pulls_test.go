@@ -21,10 +21,15 @@ func (n *testNode) attach(subject digest.Digest, suffix string) *fakeImage {
 // userFetch fetches img as the user does, and reports whether that warned.
 func (n *testNode) userFetch(pulls pullService, img *fakeImage) (warned bool) {
 	n.t.Helper()
+	return n.userFetchAwaiting(pulls, img, false)
+}
+
+func (n *testNode) userFetchAwaiting(pulls pullService, img *fakeImage, await bool) (warned bool) {
+	n.t.Helper()
 	user := NewUserPulls(pulls, n.pinner, n.donor)
 	n.t.Cleanup(user.Stop)
 	opts := pull.Options{Progress: func(p api.Progress) { warned = warned || p.Warning != "" }}
-	_, err := user.Fetch(n.t.Context(), api.FetchRequest{Target: img.name}, opts)
+	_, err := user.Fetch(n.t.Context(), api.FetchRequest{Target: img.name, AwaitAttached: await}, opts)
 	n.check(err)
 	return warned
 }
@@ -72,7 +77,7 @@ func TestFetchCachesReferrers(t *testing.T) {
 		img := n.release("alice/app:1")
 		n.releaseSized("alice/app:"+image.ReferrersTag(img.Digest), []byte("SBOM"), maxAttachedBytes)
 		n.attach(img.Digest, ".sig")
-		n.userFetch(n.fetcher, img)
+		expect(t, "warned", n.userFetch(n.fetcher, img), true)
 		expect(t, "stored", n.which(n.isSeeded), []int{0, 2})
 	})
 	runNode(t, "absent", StorageConfig{}, func(t *testing.T, n *testNode) {
@@ -84,9 +89,17 @@ func TestFetchCachesReferrers(t *testing.T) {
 		expect(t, "stored", n.which(n.isSeeded), []int{0, 2})
 	})
 	runNode(t, "slow link", StorageConfig{}, func(t *testing.T, n *testNode) {
+		img, began := n.release("alice/app:1"), time.Now()
+		signature := n.attach(img.Digest, ".sig")
+		expect(t, "warned", n.userFetch(slowLink{fakeFetcher: n.fetcher}, img), true)
+		expect(t, "within a second", time.Since(began) <= time.Second, true)
+		advance(time.Minute)
+		expect(t, "stored", n.isSeeded(signature), true)
+	})
+	runNode(t, "slow link of a temporary node", StorageConfig{}, func(t *testing.T, n *testNode) {
 		img := n.release("alice/app:1")
 		signature := n.attach(img.Digest, ".sig")
-		expect(t, "warned", n.userFetch(slowLink{fakeFetcher: n.fetcher}, img), false)
+		expect(t, "warned", n.userFetchAwaiting(slowLink{fakeFetcher: n.fetcher}, img, true), false)
 		expect(t, "stored", n.isSeeded(signature), true)
 	})
 	runNode(t, "late holder", StorageConfig{}, func(t *testing.T, n *testNode) {
@@ -99,7 +112,7 @@ func TestFetchCachesReferrers(t *testing.T) {
 	runNode(t, "full quota", StorageConfig{Quota: imageSize * 3 / 2, Settle: -1}, func(t *testing.T, n *testNode) {
 		img := n.release("alice/app:1")
 		n.attach(img.Digest, ".sig")
-		expect(t, "warned", n.userFetch(slowLink{fakeFetcher: n.fetcher}, img), true)
+		expect(t, "warned", n.userFetchAwaiting(slowLink{fakeFetcher: n.fetcher}, img, true), true)
 		expect(t, "stored", n.which(n.isSeeded), []int{0})
 	})
 }

@@ -182,6 +182,26 @@ func TestStickReplacesOnlyDigestsOfItsEarlierStick(t *testing.T) {
 	}
 }
 
+func TestDigestStaysWhileAnotherStickNeedsIt(t *testing.T) {
+	sim.Run(t, func(t *sim.T) {
+		w := world.New(t)
+		office := w.Site(1, world.NoSecret)[0]
+		name := func(img *world.Image) string { return img.Name + "@" + img.Root.Digest.String() }
+		old := w.Registry.Push("org/db:17", 1000)
+		shop, wiki := writeStick(t, office, "", name(old)), writeStick(t, office, "", name(old))
+		sameWiki := writeStick(t, office, wiki, name(old))
+		next := w.Registry.Push("org/db:17", 1000)
+		newShop, newWiki := writeStick(t, office, shop, name(next)), writeStick(t, office, sameWiki, name(next))
+		m := closedSite(w, office, 1)[0]
+		for _, stick := range []string{shop, wiki, sameWiki, newShop} {
+			readStick(t, m, stick, false)
+		}
+		wantPinned(t, m, "after an update of one application", old, next)
+		readStick(t, m, newWiki, false)
+		wantPinned(t, m, "after an update of both", next)
+	})
+}
+
 // Version 2027-01-05 gave the pin of 1.0 and latest only the name latest, as a stick with that name alone does.
 func TestImportKeepsReleaseThatStillHasTag(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {

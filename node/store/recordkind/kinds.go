@@ -107,6 +107,7 @@ var kinds = []Kind{
 	// The user's own work.
 	{"storage/own-keeper", "the address of your keeper", Restricts},
 	{"storage/own-registry", "the state of the registry that is your keeper", Restricts},
+	{"storage/stick-holders", "which sticks need the pinned digests", Restricts},
 	{"storage/own-known-head", "the newest known head of your log", Restricts},
 	{"storage/own-unanswered", "entries that your keeper may have appended", Restricts},
 	{"storage/journal", "the identity of the journal", Restricts},

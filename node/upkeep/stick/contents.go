@@ -36,10 +36,19 @@ const (
 // Contents lists what a stick carries.
 type Contents struct {
 	Format  int               `json:"format"`
-	Network string            `json:"network"` // to which the logs belong
-	Written time.Time         `json:"written"` // by the exporter's clock, and unsigned
-	Logs    []ledger.AuthorID `json:"logs"`    // in the order of their import
+	Network string            `json:"network"`      // to which the logs belong
+	Written time.Time         `json:"written"`      // by the exporter's clock, and unsigned
+	ID      string            `json:"id,omitempty"` // random; later exports into the same folder keep it
+	Logs    []ledger.AuthorID `json:"logs"`         // in the order of their import
 	Images  []Image           `json:"images"`
+}
+
+// identity tells a stick from others. Without an ID, that is the time of its last export.
+func (c Contents) identity() string {
+	if c.ID == "" && !c.Written.IsZero() {
+		return c.Written.UTC().Format(time.RFC3339Nano)
+	}
+	return fmt.Sprintf("%.64s", c.ID)
 }
 
 // An Image is a release, or an image of another registry.
@@ -58,6 +67,7 @@ type Image struct {
 	Artifact bool `json:"artifact,omitempty"`
 	// Replaces has the digests that stood beside the image's tag or label on the stick that the export named as earlier.
 	Replaces []digest.Digest `json:"replaces,omitempty"`
+	Since    string          `json:"since,omitempty"` // the [Contents.identity] of that stick
 
 	// The rest is only for images of other registries. The signatures of a release are releases themselves.
 

@@ -8,6 +8,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/clock"
+	"github.com/dockchains/dockchain/internal/iolock"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -71,10 +72,12 @@ type Deps struct {
 type Service struct {
 	deps Deps
 	log  *slog.Logger
+
+	unpinning iolock.Lock // orders the changes of [holders]
 }
 
 // New returns a Service.
-func New(deps Deps, log *slog.Logger) *Service { return &Service{deps, log} }
+func New(deps Deps, log *slog.Logger) *Service { return &Service{deps: deps, log: log} }
 
 var local = access.As(access.Local)
 

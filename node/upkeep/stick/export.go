@@ -1,7 +1,9 @@
 package stick
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -89,7 +91,10 @@ func (s *Service) Export(ctx context.Context, req api.StickExportRequest, report
 			continue
 		}
 		carried.omitFrom(&images[0])
-		images[0].addReplaced(labelled[images[0].tagName()])
+		if replaced := labelled[images[0].tagName()]; replaced != nil {
+			images[0].addReplaced(replaced)
+			images[0].Since = since.identity()
+		}
 		r := s.describe(ctx, images[0], nil)
 		r.Signatures += len(images) - 1
 		size += r.Size - r.Omitted
@@ -189,6 +194,7 @@ func (s *Service) checkNetwork(c Contents) error {
 // write writes the stick. In a directory, an image that fails does not stop the others.
 func (e *export) write(ctx context.Context, w transport.TreeWriter, isDir bool, bundles []bundle, present, since Contents) error {
 	c := Contents{Format: format, Network: e.deps.Ledger.Network(), Written: e.deps.Clock.Now().UTC()}
+	c.ID = cmp.Or(present.identity(), rand.Text())
 	for _, author := range e.logs { // first, so that revocations fit on a stick that gets full
 		isWritten, err := e.writeLog(ctx, w, author)
 		if err != nil {

@@ -1,6 +1,7 @@
 package stick
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/opencontainers/go-digest"
@@ -40,6 +41,7 @@ func (l *imageList) add(img Image) {
 		img.Private = img.Private || old.Private
 	}
 	img.addReplaced(l.images[i].Replaces)
+	img.Since = cmp.Or(img.Since, l.images[i].Since)
 	l.images[i] = img
 }
 

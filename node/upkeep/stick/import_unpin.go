@@ -2,6 +2,7 @@ package stick
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -14,29 +15,41 @@ import (
 // unpinReplaced ends the pins that earlier sticks have made under the tags of c, except the tags in isIncomplete.
 //
 // A pin by TAG@DIGEST may belong to another application, and the site cannot download its image again. So it ends only
-// if c replaces that digest. A pin by the tag alone ends when the tag moves, which importUpstream handles for other
+// if c replaces that digest, and no other stick has brought it. A pin by the tag alone ends when the tag moves, which importUpstream handles for other
 // registries. A release stays pinned while any tag points to it, because its pin may have only one of those names.
 func (im *importing) unpinReplaced(ctx context.Context, c Contents, isIncomplete map[string]bool) error {
+	im.unpinning.Lock()
+	defer im.unpinning.Unlock()
 	successors := map[string]Image{} // by tagName
-	isReplaced := map[string]bool{}  // by TAG@DIGEST
+	holders := im.loadHolders()
+	isReplaced := map[string]bool{} // by TAG@DIGEST
 	for _, img := range c.Images {
 		tag := img.tagName()
 		isLatest := !img.isRelease() || (im.isCurrent(ctx, img) && !im.deps.Syncer.FileDate(img.Author).After(c.Written))
 		if tag != "" && isLatest && !isIncomplete[tag] {
 			successors[tag] = img
 		}
+	}
+	for _, img := range c.Images {
+		if _, hasSuccessor := successors[img.tagName()]; !hasSuccessor {
+			continue
+		}
 		for _, d := range img.Replaces {
-			isReplaced[tag+"@"+d.String()] = true
+			line := img.tagName() + "@" + d.String()
+			wasHeld := holders.remove(line, img.Since)
+			isReplaced[line] = isReplaced[line] || wasHeld
 		}
 	}
 	for _, img := range c.Images {
-		delete(isReplaced, img.line())
+		if img.Label != "" {
+			holders.add(img.line(), c.identity())
+		}
 	}
 	unpinned, err := im.deps.Pinner.UnpinNames(func(name string, root digest.Digest, isOnly bool) bool {
 		tag, _, isLabel := strings.Cut(name, "@")
 		img, hasSuccessor := successors[tag]
 		isMovedRelease := !isLabel && img.isRelease() && !im.isNamed[tag+"@"+root.String()]
-		isOutdated := isReplaced[name] || isMovedRelease
+		isOutdated := (isReplaced[name] && len(holders[name]) == 0) || isMovedRelease
 		if !hasSuccessor || !isOutdated {
 			return false
 		}
@@ -51,7 +64,7 @@ func (im *importing) unpinReplaced(ctx context.Context, c Contents, isIncomplete
 	for _, pin := range unpinned {
 		im.noteUnpinned(pin)
 	}
-	return err
+	return errors.Join(err, im.saveHolders(holders))
 }
 
 // hasCurrentTag reports whether a valid tag in the repository of the release img points to root.

@@ -79,6 +79,32 @@ func (signer *Signer) AppendAll(ctx context.Context, s *keeper.Session, all []*P
 	return nil
 }
 
+// CheckAll returns the error with which [Signer.AppendAll] would now refuse entries without a keeper. It changes neither
+// the log nor entries.
+func (signer *Signer) CheckAll(ctx context.Context, entries []*Pending) error {
+	signer.appendMu.Lock()
+	defer signer.appendMu.Unlock()
+	if err := signer.ensureLogComplete(ctx, checkOptions{}); err != nil {
+		return err
+	}
+	if signer.deps.Membership != nil {
+		if _, err := signer.deps.Membership(ctx); err != nil {
+			return err
+		}
+	}
+	copies := make([]*Pending, len(entries))
+	for i, p := range entries {
+		copies[i] = new(*p)
+	}
+	_, statements, err := newAmong(copies, signer.prover(ctx))
+	if err != nil || len(statements) == 0 {
+		return err
+	}
+	// The trial's signatures must not leave this function: beside a later entry, they would prove a fork.
+	_, err = signer.signHere(ctx, statements, signer.deps.Ledger.SignAll)
+	return err
+}
+
 // appendBatch appends the new ones among all together, through the keeper of s unless that is nil.
 func (signer *Signer) appendBatch(ctx context.Context, s *keeper.Session, all []*Pending) error {
 	if s == nil {
@@ -143,14 +169,23 @@ func newAmong(all []*Pending, prove proveFunc) (fresh []*Pending, statements []l
 // commitAll signs, appends and indexes statements, together or not at all. Once the entries are in the log they are
 // returned, even with an error. The caller holds appendMu, and has checked that the log is complete.
 func (signer *Signer) commitAll(ctx context.Context, all []ledger.Statement) ([]*ledger.Proved, error) {
+	proved, err := signer.signHere(ctx, all, signer.deps.Ledger.AppendUnguarded)
+	if err != nil {
+		return nil, err
+	}
+	return proved, signer.indexOwn(ctx, proved...)
+}
+
+// A signFunc is [ledger.Ledger.AppendUnguarded], or [ledger.Ledger.SignAll] for a trial.
+type signFunc func(context.Context, ledger.AuthorID, []ledger.Draft) ([]*ledger.Proved, error)
+
+// signHere passes statements to sign, if this node may sign them without a keeper. The caller holds appendMu.
+func (signer *Signer) signHere(ctx context.Context, all []ledger.Statement, sign signFunc) ([]*ledger.Proved, error) {
 	if err := cmp.Or(signer.CheckSingleKey(false), signer.checkAnswered(ctx)); err != nil {
 		return nil, err
 	}
-	proved, err := signer.deps.Ledger.AppendUnguarded(ctx, signer.deps.Me.ID, signedBy(signer.deps.Me.Key, all...))
-	if err != nil {
-		return nil, api.SpaceError(WrapBadEntry(err))
-	}
-	return proved, signer.indexOwn(ctx, proved...)
+	proved, err := sign(ctx, signer.deps.Me.ID, signedBy(signer.deps.Me.Key, all...))
+	return proved, api.SpaceError(WrapBadEntry(err))
 }
 
 // signMembership appends the entry that declares membership in a private network to this node's log, if it is needed.

@@ -117,4 +117,7 @@ func (n *Network) warnOfRefusedPushes() {
 	if v.Refused {
 		n.log.Warn("pushes will not be published", "err", v.String())
 	}
+	if err := n.refusePublishOnPush(); err != nil && len(n.cfg.PublishPushes) > 0 {
+		n.log.Warn("the gateway will refuse pushes", "err", err)
+	}
 }

@@ -57,7 +57,7 @@ func (n *Network) keeperConfig() signing.KeeperConfig {
 
 		PublishOnly: n.cfg.PublishOnly,
 	}
-	if address, _ := keeper.NormalizeSetting(cfg.Address); keeper.RegistryOf(address) != "" {
+	if n.configuredRegistry() != "" {
 		cfg.Address = "" // commands upload there
 	}
 	if n.ciKey != nil {

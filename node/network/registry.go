@@ -28,6 +28,7 @@ func (n *Network) openRegistry() error {
 	cfg.AwaitPublish = n.ciKey != nil
 	cfg.Gateway = n.cfg.Gateway()
 	cfg.Releases = ownReleases{n.Publisher, n.Fetcher, n.Signer, n.Me.ID, n.online}
+	cfg.PublishRefusal = n.refusePublishOnPush
 	cfg.Audience = n.checkPushAudience
 	n.warnOfRefusedPushes()
 	cfg.Observer = n.Notify

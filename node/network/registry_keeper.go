@@ -1,6 +1,7 @@
 package network
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 
@@ -9,6 +10,8 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/health"
+	"github.com/dockchains/dockchain/node/author/keeper"
+	"github.com/dockchains/dockchain/node/author/registrykeeper"
 	"github.com/dockchains/dockchain/node/release/registryplan"
 )
 
@@ -28,6 +31,36 @@ func (n *Network) buildPlanner() error {
 		Keeper:    func() string { return n.keeperInLinks(n.Me.ID) },
 	}, n.log)
 	return nil
+}
+
+// checkLogRoom returns an error if statements would make the author's log too large for a registry that is her keeper.
+func (n *Network) checkLogRoom(statements []ledger.Statement) error {
+	room := registrykeeper.Room{
+		Ledger: n.Ledger,
+		Author: n.Me.ID,
+		Keeper: n.keeperInLinks(n.Me.ID),
+		Bucket: n.Store.Storage(),
+	}
+	return room.Check(statements)
+}
+
+// refusePublishOnPush returns an error while the author's log or the setting names a registry as her keeper. Only
+// commands have her login, so that registry would never get a release that the node signs by itself.
+func (n *Network) refusePublishOnPush() error {
+	namespace := n.keeperInLinks(n.Me.ID)
+	if n.private == nil {
+		namespace = cmp.Or(namespace, n.configuredRegistry())
+	}
+	if namespace == "" {
+		return nil
+	}
+	return fmt.Errorf("your keeper %s is a registry, and only the command dockchain publish can upload to it", namespace)
+}
+
+// configuredRegistry returns the namespace that the setting keeper names, or "".
+func (n *Network) configuredRegistry() string {
+	address, _ := keeper.NormalizeSetting(keeper.SettingFor(n.cfg.Keeper, n.LocalName(), true)) // "" is no address
+	return keeper.RegistryOf(address)
 }
 
 // openKeptBlob opens a blob of a valid release for an upload. Without a keeper, the API gives out none this way.

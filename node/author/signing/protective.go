@@ -56,6 +56,21 @@ func isProtective(e *ledger.Entry, granted map[grant]time.Time) bool {
 	return false
 }
 
+// checkRoom returns an error if the log has no room for all. Changes of keys and protective statements always pass.
+func (signer *Signer) checkRoom(all ...ledger.Statement) error {
+	ordinary := slices.DeleteFunc(slices.Clone(all), func(st ledger.Statement) bool {
+		switch st.(type) {
+		case *ledger.Rotate, *ledger.Recover, *ledger.Retire:
+			return true
+		}
+		return isProtective(&ledger.Entry{Author: signer.deps.Me.ID, Statement: st}, nil)
+	})
+	if len(ordinary) == 0 || signer.deps.CheckRoom == nil {
+		return nil
+	}
+	return signer.deps.CheckRoom(ordinary)
+}
+
 // protectivePart returns the statement to sign again after a key recovery has invalidated e. That is e's own, with one
 // exception. The removal of a network member lists the member's logs that stay valid, and a key thief may have invited
 // that member. So the list is dropped unless invited, the member keys from before the theft, has the member's key.

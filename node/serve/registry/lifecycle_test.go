@@ -102,17 +102,41 @@ func TestEvents(t *testing.T) {
 
 func TestPublishRefusalDeniesOnlyPushesThatPublish(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t, func(c *Config) { c.PublishRefusal = func() error { return errors.New("--invitation was empty") } })
-	if _, err := f.registry.SetRepo(t.Context(), "me/app", api.RepositorySettings{PublishOnPush: new(true)}); err != nil {
+	f, img := newFixture(t), makeImage(t, "layer")
+	on, off := api.RepositorySettings{PublishOnPush: new(true)}, api.RepositorySettings{PublishOnPush: new(false)}
+	if _, err := f.registry.SetRepo(t.Context(), "me/app", on); err != nil {
 		t.Fatal(err)
 	}
-	img := makeImage(t, "layer")
-	f.push("me/other", "1", img)
 	f.push("me/app", img.digest.String(), img)
-	f.want(f.do("PUT", "/v2/me/app/manifests/1", img.manifest, "Content-Type", img.mediaType), 403)
+	refusal := errors.New("the keeper is a registry")
+	f.restart(func(c *Config) {
+		c.PublishRefusal = func() error { return refusal }
+		c.Gateway = []string{"acme/*"}
+	})
+	for _, res := range []string{
+		string(f.want(f.do("POST", "/v2/me/app/blobs/uploads/", nil), 403).body),
+		string(f.want(f.do("POST", "/v2/acme/app/blobs/uploads/", nil), 403).body),
+		string(f.want(f.do("PUT", "/v2/me/app/manifests/1", img.manifest, "Content-Type", img.mediaType), 403).body),
+	} {
+		if !strings.Contains(res, refusal.Error()) || !strings.Contains(res, "dockchain publish") {
+			t.Errorf("got %s, want the reason and the remedy", res)
+		}
+	}
 	if w := f.waiting(); len(w) != 0 {
 		t.Errorf("waiting: %+v", w)
 	}
+	queued := pendingPublish{pendingRecord: pendingRecord{Digest: img.digest}, ref: "me/app:1"}
+	if err := f.registry.publish(t.Context(), queued); !errors.Is(err, refusal) {
+		t.Errorf("publishing a queued push: got %v, want %v", err, refusal)
+	}
+	if _, err := f.registry.SetRepo(t.Context(), "me/other", on); !errors.Is(err, refusal) {
+		t.Errorf("turning publish-on-push on: got %v, want %v", err, refusal)
+	}
+	f.push("me/other", "1", img)
+	if _, err := f.registry.SetRepo(t.Context(), "me/app", off); err != nil {
+		t.Fatal(err)
+	}
+	f.push("me/app", "1", img)
 }
 
 func TestPushGetsWarningOfAudience(t *testing.T) {

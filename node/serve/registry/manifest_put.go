@@ -113,6 +113,9 @@ func (r *Registry) putManifest(x *requestState) error {
 // checkPublish returns why p must not be published, or else a warning, which may be "". Both matter only if its
 // repository publishes on push. A queued push is answered before its first attempt, so this is its only way to fail.
 func (r *Registry) checkPublish(ctx context.Context, p push) (warning string, refusal error) {
+	if refusal := r.publishRefusal(p.name); refusal != nil {
+		return "", refusal
+	}
 	warning, refusal = r.checkAudience(ctx, p.name)
 	if refusal != nil {
 		return "", refusal

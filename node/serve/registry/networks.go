@@ -55,11 +55,8 @@ func (r *Registry) warnOfAudience(w http.ResponseWriter, name, warning string) {
 
 // checkAudience returns why a push to the repository name must not be published, or else a warning, which may be "".
 func (r *Registry) checkAudience(ctx context.Context, name string) (warning string, refusal error) {
-	if r.PublishRefusal != nil {
-		refusal = r.PublishRefusal()
-	}
-	if refusal != nil || r.Audience == nil {
-		return "", refusal
+	if r.Audience == nil {
+		return "", nil
 	}
 	v, err := r.Audience(ctx, name)
 	if v.Refused {

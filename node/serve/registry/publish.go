@@ -91,6 +91,9 @@ func (r *Registry) publishDue(ctx context.Context) (time.Duration, error) {
 
 // publish publishes one queue entry: a tag, or the referrers of an already published image.
 func (r *Registry) publish(ctx context.Context, p pendingPublish) error {
+	if err := r.PublishRefusal(); err != nil { // the push may have been queued before the reason arose
+		return err
+	}
 	ref, err := r.deferToSubject(ctx, p.ref, p.Digest)
 	if err != nil {
 		return err
@@ -105,6 +108,36 @@ func (r *Registry) publish(ctx context.Context, p pendingPublish) error {
 		return err
 	}
 	return r.checkPublished(p.ref)
+}
+
+// publishRefusal returns the error of Config.PublishRefusal, with the remedy for a push to the repository name.
+func (r *Registry) publishRefusal(name string) error {
+	err := r.PublishRefusal()
+	switch {
+	case err == nil:
+		return nil
+	case r.isGatewayName(name):
+		return fmt.Errorf("%w; run dockchain publish IMAGE --as %s:TAG, or give this gateway a node as its keeper", err, name)
+	}
+	return fmt.Errorf("%w; run dockchain repo set %s --publish-on-push=false, push again, and run dockchain publish %[2]s:TAG",
+		err, name)
+}
+
+// refuseUnpublishable returns an error if repo publishes on push, and no push can be published now. It spares clients
+// the upload of layers whose manifest would be refused.
+func (r *Registry) refuseUnpublishable(repo repository) error {
+	if repo.owner != ownMine {
+		return nil
+	}
+	refusal := r.publishRefusal(repo.name)
+	if refusal == nil {
+		return nil
+	}
+	publishes, err := r.publishesOnPush(repo)
+	if err != nil || !publishes {
+		return err
+	}
+	return cannotPublish(refusal.Error())
 }
 
 // logReplaced logs the releases that a published push has replaced, because registry clients would show no notice.

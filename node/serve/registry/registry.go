@@ -83,7 +83,8 @@ type Config struct {
 	// Gateway has the repositories that publish on push, and wait for that, without "me/" and without a setting of
 	// their own.
 	Gateway gateway.Patterns
-	// PublishRefusal returns why a push that would be published is denied now, or nil. It may be nil.
+	// PublishRefusal returns why no push can be published now, or nil. Repositories that publish on push then take no
+	// upload, and queued pushes wait. It may be nil.
 	PublishRefusal func() error
 	// Audience decides whether a push to the named repository may be published. It may be nil.
 	Audience func(ctx context.Context, name string) (audiencerule.Ruling, error)
@@ -151,6 +152,9 @@ func (c Config) checkRequired() error {
 func (c Config) withDefaults() Config {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
+	}
+	if c.PublishRefusal == nil {
+		c.PublishRefusal = func() error { return nil }
 	}
 	if c.Requests <= 0 {
 		c.Requests = 1024

@@ -47,8 +47,13 @@ func (r *Registry) SetRepo(ctx context.Context, name string, set api.RepositoryS
 	if err != nil {
 		return api.Repository{}, err
 	}
-	if set.PublishOnPush != nil && *set.PublishOnPush && parsed.owner != ownMine {
+	turnsOn := set.PublishOnPush != nil && *set.PublishOnPush
+	if turnsOn && parsed.owner != ownMine {
 		return api.Repository{}, fmt.Errorf("%w: only repositories under me/ can be published on push: %s", api.ErrBadRequest, name)
+	}
+	if err := r.PublishRefusal(); err != nil && turnsOn {
+		return api.Repository{}, fmt.Errorf("%w: %w; after each push, run dockchain publish %s:TAG",
+			api.ErrBadRequest, err, parsed.name)
 	}
 	if set.PublishOnPush != nil && !*set.PublishOnPush && parsed.isGateway {
 		return api.Repository{}, fmt.Errorf("%w: the setting publish_pushes publishes %s; change that, and restart the node",

@@ -25,6 +25,9 @@ const uploadWait = 10 * time.Second
 // beginUpload handles POST to blobs/uploads/. It mounts a blob from another repository, accepts a monolithic upload,
 // or starts an upload session.
 func (r *Registry) beginUpload(x *requestState) error {
+	if err := r.refuseUnpublishable(x.repo); err != nil {
+		return err
+	}
 	q := x.req.URL.Query()
 	if text := q.Get("mount"); text != "" {
 		if ok, err := r.mount(x, text, q.Get("from")); ok || err != nil {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/dockchains/dockchain/internal/clock"
+	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/ledger/policy"
 	"github.com/dockchains/dockchain/ledger/quota"
 	"github.com/dockchains/dockchain/ledger/witness"
@@ -27,6 +28,7 @@ type Config struct {
 	Witness    *witness.Witness
 	Claims     authorlog.Claims
 	IsRegistry func(host string) bool
+	CheckRoom  func([]ledger.Statement) error
 }
 
 // Logs are the services of package authorlog, a Signer, and the stores below them.
@@ -178,6 +180,7 @@ func Open(t testing.TB, stores *authortest.Stores, cfg Config) *Logs {
 		CopyFinder: s.CopyFinder,
 		Syncer:     s.Syncer,
 		Witnesses:  s.Witnesses,
+		CheckRoom:  cfg.CheckRoom,
 	}, log)
 	return s
 }

@@ -100,7 +100,12 @@ func (g *global) applyKeeperSetting(ctx context.Context, s *signing) error {
 	if s.cmd.scope == onWholeNode && g.network == "" && len(all) > 1 { // it picks a network later
 		s.needsNode = len(cfg.Keeper) > 0
 	} else {
-		s.keeper = cmp.Or(s.keeper, keeper.SettingFor(cfg.Keeper, network, isFirst))
+		setting := keeper.SettingFor(cfg.Keeper, network, isFirst)
+		isPrivate := slices.ContainsFunc(all, func(n api.Network) bool { return n.Name == network && n.Private })
+		if isPrivate && keeper.RegistryOf(setting) != "" { // everybody can read a registry
+			setting = ""
+		}
+		s.keeper = cmp.Or(s.keeper, setting)
 	}
 	if namespace := keeper.RegistryOf(s.keeper); namespace != "" { // the node signs as it does without a keeper
 		s.registry.namespace, s.keeper = namespace, keeper.NoKeeper

@@ -32,7 +32,7 @@
 //	api.token         the token for TCP clients of the API, mode 0600
 //	api.sock          the API socket that commands connect to
 //	node.log          the log of a background node; node.log.1 is the previous log
-//	links.json        the node's magnet link addresses, for offline commands
+//	links.json        addresses for the links and invitations of offline commands
 //	mainline          a marker: images are announced to the mainline DHT by default
 //	invitation        a private network's secret and this member's key, mode 0600
 //	called, left      the private network's local name; a marker that the node left it

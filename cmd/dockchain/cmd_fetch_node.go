@@ -103,6 +103,7 @@ func (g *global) newTempNode(ctx context.Context, adjust func(*node.Config)) (*n
 		return nil, err
 	}
 	cfg := o.node
+	cfg.IsTemporary = true
 	cfg.News = news.Config{From: "off"}
 	cfg.Registry, cfg.Mirror, cfg.API, cfg.Events, cfg.GroupSocket, cfg.WatchDocker = "", "", "", "", "", false
 	cfg.Serve, cfg.PublishPushes, cfg.Metrics = nil, nil, ""

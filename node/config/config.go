@@ -158,6 +158,9 @@ type Config struct {
 	// Each push succeeds once it is published as me/acme/…, and its release is then only cached if a keeper has it.
 	// Clients that log in reach no other names. It needs CIKey or Network. Default none.
 	PublishPushes []string
+	// IsTemporary means that the node ends with the command that has started it. Its magnet links then lack its
+	// addresses. Default false.
+	IsTemporary bool
 	// PublishOnly is for the temporary node of dockchain publish with a CIKey. Other programs leave it nil.
 	PublishOnly *keeper.PublishOnly
 	// MDNS looks for nodes on the local network. Default true.

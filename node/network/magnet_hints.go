@@ -18,31 +18,30 @@ func (n *Network) peerHints() (libp2p, bittorrent []string) {
 	return libp2p, linkhints.BitTorrent(n.swarm.Addr(), n.Host.Hints(4*linkhints.Max))
 }
 
-// saveHints keeps the magnet link addresses in links.json up to date until ctx is done.
+// saveHints keeps links.json up to date until ctx is done.
 func (n *Network) saveHints(ctx context.Context) {
 	current := func() linkhints.Hints {
-		h := linkhints.Hints{Trackers: linkhints.PublicTrackers(n.cfg.Trackers), WebSeeds: n.cfg.WebSeeds}
-		h.Nodes, h.Clients = n.peerHints()
-		return h
-	}
-	linkhints.KeepSaved(ctx, n.linksFile(), current, n.log)
-}
-
-// links returns the addresses for magnet links. Offline, they are those that the node had when it last ran.
-func (n *Network) links() seed.Links {
-	if n.online {
-		return seed.Links{
-			Peers:    n.peerHints,
+		return linkhints.Hints{
+			Nodes:    n.Host.Hints(linkhints.Max),
 			Trackers: linkhints.PublicTrackers(n.cfg.Trackers),
 			WebSeeds: n.cfg.WebSeeds,
 		}
 	}
-	last := linkhints.Load(n.linksFile())
-	return seed.Links{
-		Peers:    func() (libp2p, bittorrent []string) { return last.Nodes, last.Clients },
-		Trackers: last.Trackers,
-		WebSeeds: last.WebSeeds,
+	linkhints.KeepSaved(ctx, n.linksFile(), current, n.log)
+}
+
+// links returns the addresses for magnet links. They include this machine's only if the node keeps running: otherwise
+// they would reveal where the user is, and lead to nothing.
+func (n *Network) links() seed.Links {
+	if !n.online {
+		last := linkhints.Load(n.linksFile())
+		return seed.Links{Trackers: last.Trackers, WebSeeds: last.WebSeeds}
 	}
+	links := seed.Links{Trackers: linkhints.PublicTrackers(n.cfg.Trackers), WebSeeds: n.cfg.WebSeeds}
+	if !n.cfg.IsTemporary {
+		links.Peers = n.peerHints
+	}
+	return links
 }
 
 func (n *Network) linksFile() string { return filepath.Join(n.cfg.Home, "links.json") }

@@ -20,10 +20,9 @@ import (
 // enough to paste.
 const Max = 2
 
-// Hints are the addresses in a magnet link.
+// Hints are the addresses that commands need while the node is stopped.
 type Hints struct {
-	Nodes    []string `json:"nodes,omitempty"`   // multiaddrs of this node
-	Clients  []string `json:"clients,omitempty"` // this node's host:port for BitTorrent clients
+	Nodes    []string `json:"nodes,omitempty"` // multiaddrs of this node, for invitations
 	Trackers []string `json:"trackers,omitempty"`
 	WebSeeds []string `json:"web_seeds,omitempty"`
 }

@@ -16,7 +16,7 @@ import (
 // As returns a view of c whose requests carry only the credentials of id, and add to trace what they really sent.
 // trace may be nil. The view shares c's connections and limits, and needs no closing.
 func (c *Client) As(id login.Identity, trace *login.Trace) *Client {
-	return &Client{clientState: c.clientState, identity: id, trace: trace}
+	return &Client{clientState: c.clientState, identity: id, trace: trace, policy: c.policy}
 }
 
 // CheckManifest returns the digest of ref's manifest, if the registry lets the caller read it. It downloads the

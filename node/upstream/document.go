@@ -28,7 +28,7 @@ func (c *Client) Document(ctx context.Context, ref Ref, d digest.Digest, max int
 		b, err := readDocument(res, d, max)
 		firstFailure = cmp.Or(firstFailure, time.Now())
 		pause, mayRetry := retry.Within(retry.RequestBudget, time.Since(firstFailure))
-		if err == nil || errors.Is(err, image.ErrTooLarge) || !mayRetry {
+		if err == nil || errors.Is(err, image.ErrTooLarge) || !mayRetry || c.policy.skipsRetries {
 			return b, err
 		}
 		if !retry.Sleep(ctx, pause) {

@@ -32,6 +32,7 @@ type request struct {
 	to       endpoint
 	client   *login.Client // whose credentials to send; nil for the node's
 	isFresh  bool          // cached tokens are ignored
+	policy   policy
 	method   string
 	path     string // URL path and query
 	header   http.Header
@@ -71,6 +72,7 @@ func (c *Client) doAt(ctx context.Context, p endpoint, repo string, call apiCall
 		scope:       p.pullScope(repo),
 		client:      call.client,
 		isFresh:     c.identity.Fresh,
+		policy:      c.policy,
 		limitKey:    limitKey{call.method + " " + call.kind, p.prefix + repo},
 		byDigest:    call.byDigest(),
 		ranged:      call.ranged,
@@ -288,6 +290,9 @@ func (v *request) roundTrip(scheme string, req *http.Request) (*http.Response, e
 
 func (v *request) timeouts() timeouts {
 	t := v.c.cfg.timeouts()
+	if stall := v.policy.stall; stall > 0 {
+		t = timeouts{firstByte: stall, idle: stall, isFixed: true}
+	}
 	if v.to.optional {
 		t.firstByte = min(t.firstByte, mirrorTimeout)
 	}

@@ -13,8 +13,11 @@ import (
 )
 
 // doWithRetry sends the request, waiting out short rate limits and retrying transient errors, unless the context comes
-// from Promptly.
+// from Promptly, or the client from WithoutRetries.
 func (v *request) doWithRetry() (*http.Response, error) {
+	if v.policy.skipsRetries {
+		return v.trySchemes()
+	}
 	deadline := v.c.cfg.Now().Add(maxInlineWait)
 	if IsPrompt(v.ctx) {
 		deadline = v.c.cfg.Now()

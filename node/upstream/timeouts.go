@@ -27,6 +27,7 @@ const pingInterval = 15 * time.Second
 type timeouts struct {
 	firstByte time.Duration // longest wait for the response header, and again for the first body byte on success
 	idle      time.Duration // longest wait for more data while reading a response body
+	isFixed   bool          // no setting changes them
 }
 
 func (c Config) timeouts() timeouts {
@@ -41,14 +42,14 @@ func (t timeouts) roundTrip(
 	req *http.Request, send func(*http.Request) (*http.Response, error),
 ) (*http.Response, error) {
 	ctx, cancel := context.WithCancelCause(req.Context())
-	timer := cancelAfter(t.firstByte, cancel)
+	timer := t.cancelAfter(t.firstByte, cancel)
 	res, err := send(req.WithContext(ctx))
 	timer.Stop()
 	if err != nil {
 		cancel(nil)
 		return nil, stallOr(ctx, err)
 	}
-	body := &timedBody{ReadCloser: res.Body, ctx: ctx, cancel: cancel, timeout: t.idle, idle: t.idle}
+	body := &timedBody{ReadCloser: res.Body, ctx: ctx, cancel: cancel, timeout: t.idle, limits: t}
 	if res.StatusCode < http.StatusMultipleChoices {
 		body.timeout = t.firstByte
 	}
@@ -62,14 +63,14 @@ type timedBody struct {
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
 	timeout time.Duration // how long the next Read may block
-	idle    time.Duration // how long each Read may block once the first byte has arrived
+	limits  timeouts
 }
 
 func (b *timedBody) Read(p []byte) (int, error) {
-	defer cancelAfter(b.timeout, b.cancel).Stop()
+	defer b.limits.cancelAfter(b.timeout, b.cancel).Stop()
 	n, err := b.ReadCloser.Read(p)
 	if n > 0 {
-		b.timeout = b.idle
+		b.timeout = b.limits.idle
 	}
 	if err != nil {
 		err = stallOr(b.ctx, err)
@@ -82,8 +83,8 @@ func (b *timedBody) Close() error {
 	return b.ReadCloser.Close()
 }
 
-func cancelAfter(d time.Duration, cancel context.CancelCauseFunc) *time.Timer {
-	return time.AfterFunc(d, func() { cancel(stallError(d)) })
+func (t timeouts) cancelAfter(d time.Duration, cancel context.CancelCauseFunc) *time.Timer {
+	return time.AfterFunc(d, func() { cancel(stallError{after: d, isFixed: t.isFixed}) })
 }
 
 // stallOr returns the stallError that canceled ctx, or err if there is none.
@@ -94,11 +95,17 @@ func stallOr(ctx context.Context, err error) error {
 	return err
 }
 
-// stallError is the net.Error for a registry that sent nothing for this long.
-type stallError time.Duration
+// stallError is the net.Error for a registry that sent nothing for too long.
+type stallError struct {
+	after   time.Duration
+	isFixed bool // as in timeouts
+}
 
 func (e stallError) Error() string {
-	return fmt.Sprintf("it sent nothing for %s (to wait longer, raise stall in [upstream])", time.Duration(e))
+	if e.isFixed {
+		return fmt.Sprintf("it sent nothing for %s", e.after)
+	}
+	return fmt.Sprintf("it sent nothing for %s (to wait longer, raise stall in [upstream])", e.after)
 }
 
 func (stallError) Unwrap() error   { return os.ErrDeadlineExceeded }

@@ -52,7 +52,7 @@ func (k *fakeKeeper) answer(request string) (api.KeptImage, error) {
 	return k.log, nil
 }
 
-func (k *fakeKeeper) Head(context.Context, upstream.Ref) (digest.Digest, error) {
+func (k *fakeKeeper) HeadOrStatus(context.Context, upstream.Ref) (digest.Digest, error) {
 	log, err := k.answer("HEAD")
 	return digest.FromBytes(log.Manifest), err
 }

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/url"
 	"slices"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
@@ -17,14 +19,19 @@ import (
 
 // Registries sends anonymous requests, over TLS and only to public addresses. [upstream.Client] implements it.
 type Registries interface {
-	Head(context.Context, upstream.Ref) (digest.Digest, error)
+	HeadOrStatus(context.Context, upstream.Ref) (digest.Digest, error)
 	Manifest(context.Context, upstream.Ref) (image.Descriptor, []byte, error)
 	Document(ctx context.Context, ref upstream.Ref, d digest.Digest, limit int64) ([]byte, error)
 	Blob(ctx context.Context, ref upstream.Ref, d digest.Digest, from, to int64) (io.ReadCloser, error)
+	Tags(ctx context.Context, ref upstream.Ref, query url.Values) (tags []string, next url.Values, err error)
+	WithoutRetries(stall time.Duration) *upstream.Client
 }
 
 // A Client reads what namespaces keep. It asks for no other repository than [Repository].
-type Client struct{ Registries Registries }
+type Client struct {
+	Registries Registries
+	isAuthors  bool // see [Client.ForAuthor]
+}
 
 // IsNamespace reports whether name is the canonical name of a registry namespace.
 func IsNamespace(name string) bool {
@@ -49,7 +56,7 @@ func (c Client) OpenLog(ctx context.Context, namespace string, known ...digest.D
 func (c Client) WatchLog(
 	ctx context.Context, namespace string, onChange func(), known ...digest.Digest,
 ) (*Log, digest.Digest, error) {
-	log, d, err := c.openLog(ctx, namespace, onChange, slices.DeleteFunc(known, func(d digest.Digest) bool { return d == "" }))
+	log, d, err := c.openLog(ctx, namespace, onChange, known)
 	if err != nil {
 		return nil, "", fmt.Errorf("reading %s:%s: %w", Repository(namespace), LogTag, err)
 	}
@@ -61,16 +68,19 @@ func (c Client) openLog(ctx context.Context, namespace string, onChange func(), 
 	if err != nil {
 		return nil, "", err
 	}
-	manifest, d, err := c.changedManifest(upstream.Promptly(ctx), ref, onChange, known) // nobody waits for a registry that is down
-	if errors.Is(err, api.ErrRegistryRateLimited) {
-		manifest, d, err = c.changedManifest(ctx, ref, onChange, known)
-	}
-	if err != nil || slices.Contains(known, d) {
+	isKnown := func(d digest.Digest) bool { return slices.Contains(known, d) }
+	manifest, d, err := c.readManifest(ctx, manifestQuery{
+		ref:           ref,
+		startsWithGet: !slices.ContainsFunc(known, func(d digest.Digest) bool { return d != "" }),
+		isEnough:      isKnown,
+		onOther:       onChange,
+	})
+	if err != nil || isKnown(d) {
 		return nil, d, err
 	}
 	onChange()
 	log, err := openLog(ctx, manifest, func(ctx context.Context, want image.Descriptor) ([]byte, error) {
-		b, err := c.Registries.Document(ctx, ref, want.Digest, want.Size)
+		b, err := c.document(ctx, ref, want.Digest, want.Size)
 		if err != nil { // a missing layer does not mean that there is no log
 			return nil, fmt.Errorf("%w: a layer of the log: %v", api.ErrRegistryUnreachable, err)
 		}
@@ -82,33 +92,16 @@ func (c Client) openLog(ctx context.Context, namespace string, onChange func(), 
 	return log, log.Digest, nil
 }
 
-// changedManifest returns the manifest of ref and its digest. It may leave out a manifest whose digest is known. It
-// calls onChange before the download if HEAD has shown another digest.
-func (c Client) changedManifest(
-	ctx context.Context, ref upstream.Ref, onChange func(), known []digest.Digest,
-) ([]byte, digest.Digest, error) {
-	if len(known) > 0 {
-		d, err := c.Registries.Head(ctx, ref)
-		if err != nil || slices.Contains(known, d) {
-			return nil, d, err
-		}
-		if d != "" {
-			onChange()
-		}
-	}
-	_, manifest, err := c.Registries.Manifest(ctx, ref)
-	return manifest, digest.FromBytes(manifest), err
-}
-
-// ProofDigest returns the digest of the image that proves who owns namespace, or "" if there is none. If that is
-// want, it downloads nothing.
+// ProofDigest returns the digest of the image that proves who owns namespace, or "" if there is none. If HEAD shows
+// want, or any digest while want is "", it downloads nothing.
 func (c Client) ProofDigest(ctx context.Context, namespace string, want digest.Digest) (digest.Digest, error) {
 	ref, err := refOf(namespace)
 	if err != nil {
 		return "", err
 	}
 	ref.Tag = nameproof.Tag
-	_, d, err := c.changedManifest(ctx, ref, func() {}, []digest.Digest{want})
+	isEnough := func(d digest.Digest) bool { return want == "" || d == want }
+	_, d, err := c.readManifest(ctx, manifestQuery{ref: ref, isEnough: isEnough, onOther: func() {}})
 	if errors.Is(err, api.ErrRegistryNotFound) {
 		return "", nil
 	}
@@ -121,7 +114,12 @@ func (c Client) OpenBlob(ctx context.Context, namespace string, d digest.Digest,
 	if err != nil {
 		return nil, err
 	}
-	return c.Registries.Blob(ctx, ref, d, from, to)
+	if !c.isAuthors {
+		return c.Registries.Blob(ctx, ref, d, from, to)
+	}
+	return ask(ctx, c, "GET of the blob "+d.String(), func() (io.ReadCloser, error) {
+		return c.Registries.WithoutRetries(0).Blob(ctx, ref, d, from, to)
+	})
 }
 
 // Document returns the verified blob d at namespace, which has at most limit bytes.
@@ -130,5 +128,14 @@ func (c Client) Document(ctx context.Context, namespace string, d digest.Digest,
 	if err != nil {
 		return nil, err
 	}
-	return c.Registries.Document(ctx, ref, d, limit)
+	return c.document(ctx, ref, d, limit)
+}
+
+func (c Client) document(ctx context.Context, ref upstream.Ref, d digest.Digest, limit int64) ([]byte, error) {
+	if !c.isAuthors {
+		return c.Registries.Document(ctx, ref, d, limit)
+	}
+	return ask(ctx, c, "GET of the blob "+d.String(), func() ([]byte, error) {
+		return c.sender().Document(ctx, ref, d, limit)
+	})
 }

@@ -17,7 +17,9 @@ import (
 const LogTag = "log"
 
 const (
-	layerType = "application/vnd.dev.cosign.simplesigning.v1+json"
+	// manifestCopyTag is the tag of [ManifestCopy].
+	manifestCopyTag = "log-manifest"
+	layerType       = "application/vnd.dev.cosign.simplesigning.v1+json"
 	// maxReleaseLayers limits the layers under one tag of a release.
 	maxReleaseLayers = 128
 )
@@ -48,10 +50,19 @@ func ReleaseImages(root digest.Digest, blobs []api.KeptBlob) (all []api.KeptImag
 	return all
 }
 
+// DocumentTag returns the tag of the document with the digest d.
+func DocumentTag(d digest.Digest) string { return "d-" + d.Encoded() }
+
 // DocumentImage returns the image that keeps a document.
 func DocumentImage(document []byte) api.KeptImage {
 	b := BlobOf(document)
-	return newImage("d-"+b.Digest.Encoded(), nil, []api.KeptBlob{b})
+	return newImage(DocumentTag(b.Digest), nil, []api.KeptBlob{b})
+}
+
+// ManifestCopy returns the image whose layer is the manifest of log. Push it before log, so that a reader who sees the
+// new digest finds the blob.
+func ManifestCopy(log api.KeptImage) api.KeptImage {
+	return newImage(manifestCopyTag, nil, []api.KeptBlob{BlobOf(log.Manifest)})
 }
 
 // BlobOf returns a blob with the content data.

@@ -16,6 +16,7 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/nameproof"
+	"github.com/dockchains/dockchain/node/author/registrykeeper"
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/p2p/reach"
 )
@@ -166,17 +167,13 @@ func (h *hostClient) queryRegistry(ctx context.Context, name string) checkResult
 	if err != nil {
 		return checkResult{problem: err.Error()}
 	}
-	d, err := h.registries.Head(ctx, ref)
-	if d == "" && err == nil {
-		manifest, _, failed := h.registries.Manifest(ctx, ref)
-		d, err = manifest.Digest, failed
-	}
+	d, err := registrykeeper.Client{Registries: h.registries}.ProofDigest(ctx, name, "")
 	switch {
-	case err == nil:
+	case d != "" && err == nil:
 		return checkResult{digest: d, problem: fmt.Sprintf(
 			"%s is %s, which is not the image of an author who claims %s; "+
 				"push it again with dockchain author claim %[3]s", place, d, name)}
-	case errors.Is(err, api.ErrRegistryNotFound):
+	case err == nil:
 		return checkResult{problem: fmt.Sprintf("%s does not exist (404); push it with dockchain author claim %s", place, name)}
 	case errors.Is(err, api.ErrRegistryDenied) && ref.Host == "ghcr.io":
 		return checkResult{problem: place + " is private or does not exist (denied); new packages are private: " +

@@ -19,6 +19,7 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/nameproof"
+	"github.com/dockchains/dockchain/node/author/registrykeeper"
 	"github.com/dockchains/dockchain/node/serve/guests"
 	"github.com/dockchains/dockchain/node/trust/claims"
 )
@@ -136,6 +137,7 @@ func (k KeptNamespace) Upload() {
 	log, err := c.KeptLog(w.t.Context(), api.KeptLogRequest{Namespace: k.Name, Uploaded: missing.Uploaded})
 	w.must(err)
 	if log.Image != nil {
+		k.storeImage(registrykeeper.ManifestCopy(*log.Image))
 		k.storeImage(*log.Image)
 	}
 }

@@ -105,10 +105,14 @@ func sendTokenRequest(req *http.Request, send Send) (*http.Response, error) {
 }
 
 // scopes returns the scopes for a token request. first is the original request's scope, and named has the scopes from
-// the registry's challenge, whose write actions are dropped. If own is set, the two are merged; otherwise named, if
-// not empty, replaces first. The challenge matters because some registries know the repository by another name, and
-// Azure needs metadata_read to list tags.
+// the registry's challenge, whose write actions are dropped unless first is a [PushScope]. If own is set, the two are
+// merged; otherwise named, if not empty, replaces first. The challenge matters because some registries know the
+// repository by another name, and Azure needs metadata_read to list tags.
 func scopes(first, named string, own bool) (out []string) {
+	dropped := []string{"", "*", "delete"}
+	if !strings.HasSuffix(first, pushActions) {
+		dropped = append(dropped, "push")
+	}
 	if own || named == "" {
 		out = append(out, first)
 	}
@@ -118,7 +122,7 @@ func scopes(first, named string, own bool) (out []string) {
 			out = append(out, s)
 			continue
 		}
-		actions := slices.DeleteFunc(strings.Split(s[i+1:], ","), func(a string) bool { return slices.Contains([]string{"", "*", "push", "delete"}, a) })
+		actions := slices.DeleteFunc(strings.Split(s[i+1:], ","), func(a string) bool { return slices.Contains(dropped, a) })
 		if len(actions) == 0 {
 			actions = []string{"pull"}
 		}

@@ -1,138 +1,204 @@
-// Package push uploads images to registries, with the credentials from docker login. Only commands use it, so that the
-// node never has a login that can write.
+// Package push uploads images to registries, as the OCI distribution specification describes under "Push". Only
+// commands use it, so that the node never has a login that can write.
+//
+// It finds logins as pulls do, with [login.Reader], and tries each until one may write. It repeats failed requests by
+// the policy of package authorretry, and speaks only TLS.
 package push
 
 import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
-	"time"
+	"slices"
+	"sync"
 
-	"github.com/google/go-containerregistry/pkg/authn"
-	"github.com/google/go-containerregistry/pkg/name"
-	v1 "github.com/google/go-containerregistry/pkg/v1"
-	"github.com/google/go-containerregistry/pkg/v1/partial"
-	"github.com/google/go-containerregistry/pkg/v1/remote"
-	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
-	"github.com/google/go-containerregistry/pkg/v1/types"
 	"github.com/opencontainers/go-digest"
+	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 )
 
-const (
-	// parallelBlobs limits the concurrent uploads to one repository.
-	parallelBlobs = 6
-	// answerTimeout is how long a registry may take to answer a request that it has received completely.
-	answerTimeout = 2 * time.Minute
-)
+// parallelBlobs limits the concurrent uploads to one repository.
+const parallelBlobs = 6
 
 // An Image is an OCI manifest, and those of its blobs that the registry may lack.
 type Image struct {
 	Tag      string
 	Manifest []byte
 	Blobs    []Blob
+	// MountFrom lists repositories (HOST/REPO) that may have the blobs, best guess first. Those that are on another
+	// host, missing or unreadable are ignored.
+	MountFrom []string
 }
 
 // A Blob is a layer or a config.
 type Blob struct {
 	Digest digest.Digest
 	Size   int64
-	Open   func() (io.ReadCloser, error) // called again for each attempt
+	Open   func() (io.ReadCloser, error) // called for each attempt, and never if the blob is present or mounted
+
+	inMemory bool
 }
 
-// BlobOf returns a blob with the content data.
+// BlobOf returns a blob with the content data. It counts as small: it is never mounted, and has the timeout of a tag.
 func BlobOf(data []byte) Blob {
 	open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(data)), nil }
-	return Blob{Digest: digest.FromBytes(data), Size: int64(len(data)), Open: open}
+	return Blob{Digest: digest.FromBytes(data), Size: int64(len(data)), Open: open, inMemory: true}
 }
 
 // A Repository is a session with one repository of a registry. It is safe for concurrent use.
 type Repository struct {
-	name   name.Repository
-	puller *remote.Puller
-	pusher *remote.Pusher
-	slots  *semaphore.Weighted
+	registry *registry
+	accounts func() ([]*account, error) // never empty; the error lists the sources of logins that are unreadable
+	slots    *semaphore.Weighted
+
+	mu     sync.Mutex
+	blobs  map[digest.Digest]*blobState
+	pushes map[context.Context]context.CancelCauseFunc // those that are running
 }
 
-// IsDenied reports whether err is a 401 or 403 response from the registry.
-func IsDenied(err error) bool {
-	refused, ok := errors.AsType[*transport.Error](err)
-	return ok && (refused.StatusCode == http.StatusUnauthorized || refused.StatusCode == http.StatusForbidden)
+// A blobState lets images that share a blob upload it once.
+type blobState struct {
+	lock     *semaphore.Weighted
+	isStored bool
 }
 
 // Open returns a session with repository, which has the form HOST/REPO. It sends no request.
-func Open(repository, userAgent string) (r *Repository, err error) {
-	base := http.DefaultTransport.(*http.Transport).Clone()
-	base.ResponseHeaderTimeout, base.MaxIdleConnsPerHost = answerTimeout, 2*parallelBlobs
-	options := []remote.Option{
-		remote.WithAuthFromKeychain(authn.DefaultKeychain), remote.WithUserAgent(userAgent),
-		remote.WithTransport(onlyTLS{base}),
-	}
-	r = &Repository{slots: semaphore.NewWeighted(parallelBlobs)}
-	if r.name, err = name.NewRepository(repository); err != nil {
+func Open(repository, userAgent string) (*Repository, error) {
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.MaxIdleConnsPerHost = 2 * parallelBlobs
+	return open(repository, userAgent, transport)
+}
+
+func open(repository, userAgent string, transport http.RoundTripper) (*Repository, error) {
+	reg, err := newRegistry(repository, userAgent, transport)
+	if err != nil {
 		return nil, err
 	}
-	if r.puller, err = remote.NewPuller(options...); err != nil {
-		return nil, err
-	}
-	r.pusher, err = remote.NewPusher(options...)
-	return r, err
+	return &Repository{
+		registry: reg,
+		accounts: sync.OnceValues(func() ([]*account, error) { return findAccounts(reg) }),
+		slots:    semaphore.NewWeighted(parallelBlobs),
+		blobs:    map[digest.Digest]*blobState{},
+		pushes:   map[context.Context]context.CancelCauseFunc{},
+	}, nil
 }
 
 // Has reports whether the tag of img is known to point to it.
 func (r *Repository) Has(ctx context.Context, img Image) bool {
-	has, err := r.puller.Head(ctx, r.name.Tag(img.Tag))
-	return err == nil && has.Digest.String() == digest.FromBytes(img.Manifest).String()
+	head := request{method: http.MethodHead, url: r.registry.url("manifests/" + img.Tag), want: []int{http.StatusOK}}
+	var res *http.Response
+	err := r.withEachAccount(func(a *account) (err error) {
+		res, err = a.pull.do(ctx, head)
+		return err
+	})
+	return err == nil && res.Header.Get("Docker-Content-Digest") == digest.FromBytes(img.Manifest).String()
 }
 
-// Push uploads the blobs of img that the registry lacks, and then sets its tag.
+// Push uploads or mounts the blobs of img that the registry lacks, and then sets its tag. If the registry is silent,
+// all running pushes fail together, because they would otherwise wait for it one after the other.
 func (r *Repository) Push(ctx context.Context, img Image) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	r.mu.Lock()
+	r.pushes[ctx] = cancel
+	r.mu.Unlock()
+
+	err := r.push(ctx, img)
+
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	delete(r.pushes, ctx)
+	if errors.Is(err, errSilent) {
+		for _, cancelOther := range r.pushes {
+			cancelOther(err)
+		}
+	}
+	return err
+}
+
+func (r *Repository) push(ctx context.Context, img Image) error {
+	sources := r.registry.otherRepos(img.MountFrom)
 	g, uploading := errgroup.WithContext(ctx)
 	for _, b := range img.Blobs {
 		g.Go(func() error {
-			l, err := partial.CompressedToLayer(layer{b})
-			if err == nil {
-				err = r.slots.Acquire(uploading, 1)
+			if err := r.store(uploading, b, sources); err != nil {
+				return fmt.Errorf("uploading blob %s: %w", b.Digest, err)
 			}
-			if err != nil {
-				return err
-			}
-			defer r.slots.Release(1)
-			return r.pusher.Upload(uploading, r.name, l)
+			return nil
 		})
 	}
 	if err := g.Wait(); err != nil {
 		return err
 	}
-	return r.pusher.Put(ctx, r.name.Tag(img.Tag), rawManifest(img.Manifest))
-}
-
-// onlyTLS is a transport that rejects plain HTTP, so that no password is sent unencrypted.
-type onlyTLS struct{ http.RoundTripper }
-
-func (t onlyTLS) RoundTrip(req *http.Request) (*http.Response, error) {
-	if req.URL.Scheme != "https" {
-		return nil, errors.New("nodes check names only over TLS")
+	put := request{
+		method:      http.MethodPut,
+		url:         r.registry.url("manifests/" + img.Tag),
+		contentType: ocispec.MediaTypeImageManifest,
+		body:        BlobOf(img.Manifest),
+		want:        []int{http.StatusOK, http.StatusCreated, http.StatusAccepted},
 	}
-	return t.RoundTripper.RoundTrip(req)
+	return r.withEachAccount(func(a *account) error {
+		_, err := a.push.do(ctx, put)
+		return err
+	})
 }
 
-// layer implements partial.CompressedLayer.
-type layer struct{ blob Blob }
+// store makes sure that the repository has b. sources are other repositories of the registry that may have it.
+func (r *Repository) store(ctx context.Context, b Blob, sources []string) error {
+	r.mu.Lock()
+	if r.blobs[b.Digest] == nil {
+		r.blobs[b.Digest] = &blobState{lock: semaphore.NewWeighted(1)}
+	}
+	state := r.blobs[b.Digest]
+	r.mu.Unlock()
 
-func (l layer) Digest() (v1.Hash, error) {
-	return v1.Hash{Algorithm: l.blob.Digest.Algorithm().String(), Hex: l.blob.Digest.Encoded()}, nil
+	if err := acquire(ctx, state.lock); err != nil {
+		return err
+	}
+	defer state.lock.Release(1)
+	if state.isStored {
+		return nil
+	}
+	if err := acquire(ctx, r.slots); err != nil {
+		return err
+	}
+	defer r.slots.Release(1)
+	err := r.withEachAccount(func(a *account) error { return (&upload{account: a, blob: b}).run(ctx, sources) })
+	state.isStored = err == nil
+	return err
 }
 
-func (l layer) Compressed() (io.ReadCloser, error)  { return l.blob.Open() }
-func (l layer) Size() (int64, error)                { return l.blob.Size, nil }
-func (l layer) MediaType() (types.MediaType, error) { return types.OCILayer, nil }
+// withEachAccount calls try until an account is not denied, starting with one that has written. If all are denied, it
+// returns the first denial.
+func (r *Repository) withEachAccount(try func(*account) error) error {
+	accounts, lookupErr := r.accounts()
+	if i := slices.IndexFunc(accounts, func(a *account) bool { return a.push.hasWritten.Load() }); i > 0 {
+		accounts = slices.Concat(accounts[i:], accounts[:i])
+	}
+	var first error
+	for _, a := range accounts {
+		err := try(a)
+		if !IsDenied(err) {
+			return err
+		}
+		if first == nil {
+			first = err
+		}
+	}
+	if lookupErr != nil {
+		return fmt.Errorf("%w; %w", first, lookupErr)
+	}
+	return first
+}
 
-// rawManifest is an OCI manifest that is pushed byte for byte.
-type rawManifest []byte
-
-func (m rawManifest) RawManifest() ([]byte, error)        { return m, nil }
-func (m rawManifest) MediaType() (types.MediaType, error) { return types.OCIManifestSchema1, nil }
+// acquire takes one unit of s, or returns why ctx has ended.
+func acquire(ctx context.Context, s *semaphore.Weighted) error {
+	if s.Acquire(ctx, 1) != nil {
+		return context.Cause(ctx)
+	}
+	return nil
+}

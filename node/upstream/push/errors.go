@@ -19,6 +19,7 @@ type statusError struct {
 	answer response.Error
 	// mayHaveExpired means that the registry has rejected a token, and that the next attempt gets a new one.
 	mayHaveExpired bool
+	isWrite        bool // the request would have changed the repository
 }
 
 func (e *statusError) Error() string {
@@ -51,6 +52,11 @@ func IsDenied(err error) bool {
 func mayHaveExpired(err error) bool {
 	e, ok := errors.AsType[*statusError](err)
 	return ok && e.mayHaveExpired
+}
+
+func isWrite(err error) bool {
+	e, ok := errors.AsType[*statusError](err)
+	return ok && e.isWrite
 }
 
 func isRateLimited(err error) bool { return answerOf(err).Status == http.StatusTooManyRequests }

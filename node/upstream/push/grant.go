@@ -73,8 +73,9 @@ func (g *grant) do(ctx context.Context, q request) (res *http.Response, _ error)
 func (g *grant) retry(ctx context.Context, attempt func() error) error {
 	rejections, hasTurn := 0, false
 	isTransient := func(err error) bool {
-		// A login that may not write looks like an expired token. So it gets one new token, unless it has written.
-		isExpired := mayHaveExpired(err) && (rejections == 1 || g.hasWritten.Load())
+		// A missing right looks like an expired token. So a request gets one new token, unless its right is proven.
+		isProven := isWrite(err) && g.hasWritten.Load()
+		isExpired := mayHaveExpired(err) && (rejections == 1 || isProven)
 		return isExpired || isRateLimited(err) || isFault(err)
 	}
 	err := authorretry.Do(ctx, isTransient, func() error {
@@ -148,9 +149,9 @@ func (g *grant) authorization(ctx context.Context) (string, error) {
 	g.header, g.expires, err = demand.Answer(ctx, g.secret, g.registry.sendForToken, g.scopes[0], g.scopes[1:]...)
 	if refused, ok := errors.AsType[*login.TokenError](err); ok {
 		err = &statusError{answer: refused.Answer}
-	}
-	if IsDenied(err) {
-		g.denial = err
+		if IsDenied(err) {
+			g.denial = err
+		}
 	}
 	return g.header, err
 }

@@ -1,7 +1,6 @@
 package push
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -89,12 +88,12 @@ func (q request) check(res *http.Response, isRenewed bool) error {
 	for _, secret := range q.secrets(res.Request) {
 		text = strings.ReplaceAll(text, secret, "…")
 	}
-	res.Body = io.NopCloser(bytes.NewBufferString(text))
+	res.Body = io.NopCloser(strings.NewReader(text))
 	answer := response.Read(res)
 	if answer.Form == response.Text {
 		answer.Reason = response.OneLine(text)
 	}
-	return &statusError{answer: answer, mayHaveExpired: isRenewed}
+	return &statusError{answer: answer, mayHaveExpired: isRenewed, isWrite: !q.isRead()}
 }
 
 // secrets returns the parts of sent that must not appear in an error, although the registry may repeat them.

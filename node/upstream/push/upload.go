@@ -47,7 +47,7 @@ func (u *upload) run(ctx context.Context, sources []string) error {
 	return nil
 }
 
-// advance sends requests until the upload has reached goal. Requests that a fault has undone count as part of the retry.
+// advance sends requests until the upload has reached goal. One retry also repeats the requests that a fault undid.
 func (u *upload) advance(ctx context.Context, goal stage) error {
 	return u.account.push.retry(ctx, func() error {
 		for u.stage < goal {

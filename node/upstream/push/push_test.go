@@ -16,7 +16,8 @@ func TestPush(t *testing.T) {
 		r, img := f.open(), f.image(1, 9)
 		img.Blobs = append(img.Blobs, BlobOf(nil))
 		f.mustPush(r, img)
-		f.wantCounts(map[string]int{"ping": 1, "token": 1, "HEAD": 10, "POST": 10, "PATCH": 10, "PUT": 10, "manifest": 1})
+		f.wantCounts(map[string]int{"HEAD": 10, "POST": 10, "PATCH": 10, "PUT": 10})
+		f.wantCounts(map[string]int{"ping": 1, "token": 1, "manifest": 1})
 		if !r.Has(t.Context(), img) {
 			t.Error("Has = false after the push")
 		}

@@ -157,11 +157,11 @@ func (r *registry) roundTrip(req *http.Request, timeout time.Duration) (*http.Re
 	}
 	isCutInHandshake := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
 	switch {
+	case ctx.Err() != nil: // first, because a registry may answer a body that has broken off here
+		return nil, context.Cause(ctx)
 	case err == nil:
 		res.Body = io.NopCloser(bytes.NewReader(body))
 		return res, nil
-	case ctx.Err() != nil:
-		return nil, context.Cause(ctx)
 	case isConnected.Load() || isCutInHandshake:
 		return nil, fmt.Errorf("%w: %w", errCut, err)
 	}

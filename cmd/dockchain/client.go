@@ -75,6 +75,8 @@ func (g *global) use(ctx context.Context, c *api.Client, do func(*api.Client) er
 	err := do(c.In(g.network))
 	if err == nil {
 		err = g.afterSigning(ctx, c)
+	} else if errors.Is(err, context.Canceled) {
+		err = g.explainInterruption(ctx, c.In(g.network), err)
 	}
 	return g.withCIKeyHint(ctx, c.In(g.network), err)
 }

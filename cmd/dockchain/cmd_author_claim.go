@@ -39,8 +39,9 @@ Others can then pull your images as alice.example/app:1.0. With a namespace, you
 counts as your signature on docker.io/alice/app, if the digest is the same.
 
 The command prints the line, or pushes the image with the login of docker login. It then waits
-until the proof is there. After Ctrl-C, a running node keeps checking. Without NAME, the command
-lists your claims. You can have eight.`,
+until the proof is there. After Ctrl-C, a running node keeps checking. If the namespace is your
+keeper, the command also uploads what that lacks. Without NAME, it lists your claims. You can have
+eight.`,
 		Example: `  dockchain author claim alice.example
   dockchain author claim docker.io/alice
   dockchain author claim
@@ -80,6 +81,7 @@ func runClaim(ctx context.Context, g *global, o claimOptions, name string) error
 			return said, withListHint("dockchain author claim", err)
 		})
 	}
+	g.signing.isProving = true
 	if !o.print {
 		if err := g.withData(ctx, func(c *api.Client) error { return g.confirmAudience(ctx, c, req.Way) }); err != nil {
 			return err
@@ -89,7 +91,11 @@ func runClaim(ctx context.Context, g *global, o claimOptions, name string) error
 		if err := proveNamespace(ctx, g, o, name); err != nil || o.print {
 			return err
 		}
+		if err := awaitKeepersProof(ctx, g, o, name); err != nil {
+			return err
+		}
 	}
+	g.signing.isProving, g.signing.registry.claimed = false, name
 	res, err := requestClaim(ctx, g, req)
 	if err != nil {
 		return err
@@ -115,14 +121,50 @@ func runClaim(ctx context.Context, g *global, o claimOptions, name string) error
 			return err
 		}
 	}
+	if g.signing.isProving && res.Claim.Holds { // the registry can become her keeper now
+		g.signing.isProving = false
+		if err := g.withData(ctx, func(*api.Client) error { return nil }); err != nil {
+			return err
+		}
+	}
 	return g.ui.print(claimedView(res))
+}
+
+// awaitKeepersProof waits until everybody can read the proof at namespace, if the user's log names it as her keeper. A
+// repository that was deleted is private at first, and its log cannot be read until then.
+func awaitKeepersProof(ctx context.Context, g *global, o claimOptions, namespace string) error {
+	var keeper registryKeeper
+	if err := g.withData(ctx, func(c *api.Client) error { return keeper.readClaims(ctx, c) }); err != nil {
+		return err
+	}
+	for told := ""; keeper.named == namespace && !o.noWait; {
+		g.ui.startSpinner("waiting for " + namespace)
+		claim, err := recheckClaim(ctx, g, namespace)
+		if err != nil || claim.Holds || claim.Problem == "" {
+			return err
+		}
+		if claim.Problem != told {
+			told = claim.Problem
+			g.ui.note("waiting: %s", told)
+		}
+		if !retry.Sleep(ctx, claimPollInterval) {
+			return ctx.Err()
+		}
+	}
+	return nil
 }
 
 func requestClaim(ctx context.Context, g *global, req api.ClaimRequest) (res api.Claimed, err error) {
 	err = g.withData(ctx, func(c *api.Client) error {
+		if err := g.beforeSigning(ctx, c); err != nil {
+			return err
+		}
 		if res, err = c.Claim(ctx, req); err != nil {
 			return fmt.Errorf("claiming %s: %w", req.Name, err)
 		}
+		r := g.signing.registry
+		isPending := res.Claim != nil && !res.Claim.Holds && !res.Unchecked
+		g.signing.isProving = isPending && r.namespace == req.Name && !r.isClaimed
 		return nil
 	})
 	return res, err

@@ -42,7 +42,7 @@ func proveNamespace(ctx context.Context, g *global, o claimOptions, namespace st
 	if push.IsDenied(err) {
 		return &nameError{
 			fmt.Errorf("pushing %s: %w", place, err),
-			"log in with docker login as somebody who may push there, or write the image to a file with --print",
+			"log in with docker login or podman login as somebody who may push there, or write the image to a file with --print",
 		}
 	}
 	if err != nil {

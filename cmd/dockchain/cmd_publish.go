@@ -151,6 +151,7 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 		return err
 	}
 	var res api.Published
+	var node *api.Client // unlike the argument of publish, it lends the node no files and no engine
 	publish := func(c *api.Client, isEngineDown bool) (err error) {
 		req := req
 		if isEngineDown {
@@ -158,7 +159,7 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 		}
 		show, stop := g.ui.progressWithWait(elapsedMessage(sourceWaitMessage(req.Source)))
 		defer stop()
-		res, err = c.Publish(ctx, req, show)
+		res, err = g.publishStaged(ctx, node, c, req, show)
 		return err
 	}
 	return g.withNode(ctx, func(c *api.Client) (err error) {
@@ -172,12 +173,13 @@ func runPublish(ctx context.Context, g *global, o publishOptions, stdin io.Reade
 		if err == nil {
 			err = o.confirmPublish(ctx, g, c, a, allNames(req), req.Source)
 		}
-		if err == nil && !req.Propose {
-			err = g.applyKeeperChoice(ctx, c) // first, because the link names that keeper
+		if err == nil && !req.Propose && !g.signing.registry.isUsed() {
+			err = g.chooseRegistry(ctx, c) // ends a former one first, because the link would name it
 		}
 		if err != nil {
 			return fmt.Errorf("publishing %s: %w", source, err)
 		}
+		node = c
 		req.Keeper = g.signing.keeper // now with its peer id
 		err = withFiles(ctx, c, req.Source, false, func(c *api.Client) error {
 			if !isInEngine(req.Source) {

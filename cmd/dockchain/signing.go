@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/opencontainers/go-digest"
 	"github.com/spf13/cobra"
 
 	"github.com/dockchains/dockchain/node"
@@ -38,6 +39,7 @@ type signing struct {
 	registry  registryKeeper
 	needsNode bool   // a node must be started if none runs
 	from      uint64 // the log's size before the command signs; 0 until then
+	isProving bool   // a claim waits for its proof, before which the registry may be unreadable
 	keptSize  uint64 // its size at the keeper then, which is larger if a job has not downloaded it
 }
 
@@ -169,7 +171,7 @@ func (g *global) cleanUp() (err error) {
 // beforeSigning gets the keeper's entries, on which the command may depend.
 func (g *global) beforeSigning(ctx context.Context, c *api.Client) error {
 	s := &g.signing
-	if !s.cmd.signs.takesKeeper() || s.from > 0 || s.has("propose") {
+	if !s.cmd.signs.takesKeeper() || s.from > 0 || s.has("propose") || s.isProving {
 		return nil
 	}
 	if s.leavesContent() && g.isHomeTemporary {
@@ -194,16 +196,16 @@ func (g *global) beforeSigning(ctx context.Context, c *api.Client) error {
 // afterSigning returns nil once the keeper has the command's entries. Without one, it warns if no peer has them.
 func (g *global) afterSigning(ctx context.Context, c *api.Client) error {
 	s := g.signing
-	if s.from == 0 || s.cmd.notesCopies {
+	if s.from == 0 || s.cmd.notesCopies || s.isProving {
 		return nil
 	}
 	c = c.In(g.network)
 	g.signing.from = logSize(ctx, c)
-	changesKeeper := s.cmd.claimsName && s.registry.isChanging()
-	if g.signing.from == s.from && !s.cmd.syncsAlways && !changesKeeper {
+	keepsRegistry := s.cmd.claimsName && (s.registry.isChanging() || s.registry.isRestoring)
+	if g.signing.from == s.from && !s.cmd.syncsAlways && !keepsRegistry {
 		return nil
 	}
-	isRegistry, err := g.finishRegistry(ctx, c, api.MissingUploadsRequest{})
+	isRegistry, err := g.finishRegistry(ctx, c, api.KeeperCheckRequest{From: s.from})
 	if s.registry.isChanging() || isRegistry {
 		g.signing.from = logSize(ctx, c) // it may have signed the choice of a keeper
 	}
@@ -235,10 +237,10 @@ func (s signing) sync(ctx context.Context, c *api.Client, req api.SyncRequest) (
 	return c.Sync(ctx, req)
 }
 
-// keepPublished uploads a published image if the keeper is a registry, and prints who stores it.
+// keepPublished uploads the log if the keeper is a registry, and prints who stores a published image.
 func (g *global) keepPublished(ctx context.Context, c *api.Client, p api.Published) error {
-	again := api.MissingUploadsRequest{From: p.Entry, To: p.Entry + 1} // it may have been missing or deleted
-	isRegistry, err := g.finishRegistry(ctx, c, again)
+	signed := api.KeeperCheckRequest{From: g.signing.from, Image: digest.Digest(p.Digest)}
+	isRegistry, err := g.finishRegistry(ctx, c, signed)
 	if !isRegistry {
 		g.noteCopies(ctx, c, p)
 	}

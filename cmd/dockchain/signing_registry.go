@@ -5,15 +5,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/revision"
 	"github.com/dockchains/dockchain/node/author/keeper"
+	"github.com/dockchains/dockchain/node/author/registrykeeper"
 )
 
-// This file has the steps of a signing command whose keeper is a registry. The node signs as it does without a keeper.
-// Before that, it imports the registry's log. Afterwards, the command uploads what the registry lacks.
+// This file has the steps that precede signing if the keeper is a registry. The node imports the registry's log, and the
+// command uploads the content of entries that are new there. A publish then uploads its own (cmd_publish_stage.go), the
+// node signs as it does without a keeper, and the command uploads the log (signing_kept.go).
 //
 // Readers poll the registry that the author's log names. So a command without the setting uploads there too, and only
 // a setting that names another keeper, or none, ends it.
@@ -28,7 +30,17 @@ type registryKeeper struct {
 	isClaimed bool   // the log claims namespace
 	isSkipped bool   // the command has --keeper none, or a key for CI
 	isShared  bool   // see api.MissingUploads.Shared
+
+	claimed     string // the name that the command claims, if it does
+	isRestoring bool   // the command is a claim that has uploaded all that namespace lacked
+	refusal     error  // why the upload of an earlier release has failed
 }
+
+// isUsed reports whether the command's keeper is a registry.
+func (r registryKeeper) isUsed() bool { return !r.isSkipped && r.namespace != "" }
+
+// isMoving reports whether the command changes from one registry to another.
+func (r registryKeeper) isMoving() bool { return r.isUsed() && r.named != "" && r.named != r.namespace }
 
 // isChanging reports whether the log needs an entry to name the command's registry, or to end the one that it names.
 func (r registryKeeper) isChanging() bool {
@@ -42,23 +54,22 @@ func (s signing) isUrgent() bool {
 
 func (s signing) endsClaim() bool { return s.cmd.claimsName && s.has("end") }
 
-// prepareRegistry imports the entries that only a registry has. Unless the command is urgent, it also completes an
-// earlier upload, and fails if it cannot.
+// prepareRegistry imports the entries that only a registry has. Unless the command is urgent, it also uploads what is new
+// there, and fails if the registry does.
 func (g *global) prepareRegistry(ctx context.Context, c *api.Client) error {
 	s, r := &g.signing, &g.signing.registry
 	if r.isSkipped {
 		return nil
 	}
-	answers, err := s.readRegistries(ctx, c)
+	answers, err := g.readRegistries(ctx, c)
 	if err != nil {
 		return err
 	}
 	if err := answers[r.named].err; err != nil && r.named != r.namespace && !s.isUrgent() {
-		return &nameError{
-			fmt.Errorf("nothing was signed, because your former keeper may have newer entries: %v", err),
-			"try again later. If it is gone for good, run dockchain author claim " + r.named +
-				" --end on the machine that has signed last",
-		}
+		return unsignedError(r.formerError(fmt.Errorf("your former keeper may have newer entries: %v", err)))
+	}
+	if r.isMoving() && s.isUrgent() { // a move may take long, and readers ask the registry that the log names
+		r.namespace, r.isClaimed = r.named, true
 	}
 	if r.namespace == "" {
 		return nil
@@ -68,27 +79,70 @@ func (g *global) prepareRegistry(ctx context.Context, c *api.Client) error {
 	switch {
 	case errors.Is(err, api.ErrBadRequest):
 		return &nameError{err, "name another keeper with dockchain config set keeper, or add --keeper none"}
-	case s.isUrgent(), s.cmd.claimsName && (!r.isClaimed || errors.Is(err, api.ErrUnproven)): // it pushes her proof
+	case s.isUrgent(), s.cmd.claimsName && !r.isClaimed:
 		return nil
 	case !r.isClaimed:
 		if author, _ := c.Author(ctx, "me"); author.Frozen != "" { // the freeze may have voided her claim
 			return fmt.Errorf("%w: %s", api.ErrOwnFrozen, author.Frozen)
 		}
 		return r.unclaimedError()
-	case errors.Is(err, api.ErrUnproven):
-		return &nameError{err, "if the namespace is yours, run dockchain author claim " + r.namespace}
 	case err != nil:
 		return unreadError(r.namespace, err)
 	case r.named != r.namespace:
-		return checkSoleKey(ctx, c)
-	case missing.Current:
+		if err := checkSoleKey(ctx, c); err != nil {
+			return err
+		}
+	}
+	if err := g.catchUp(ctx, c); err != nil {
+		return unsignedError(err)
+	}
+	if missing.Current || r.named != r.namespace {
 		return nil
 	}
-	if _, err := g.newUpload(c, r.namespace).all(ctx, api.MissingUploadsRequest{}); err != nil {
-		return uploadError(r.namespace, fmt.Errorf("completing an earlier upload: %w", err))
+	if err := g.newUpload(c, r.namespace).log(ctx); err != nil {
+		return uploadError(r.namespace, unsignedError(fmt.Errorf("an earlier upload could not be completed: %w", err)))
 	}
 	g.ui.note("Updated %s, which was behind.", r.namespace)
 	return nil
+}
+
+// catchUp uploads the content that is new to the command's registry, and for a claim of that registry all that it lacks.
+// A refused release blocks nothing but a move, after which readers could not get it from the former keeper either.
+func (g *global) catchUp(ctx context.Context, c *api.Client) error {
+	r := &g.signing.registry
+	req, u := api.MissingUploadsRequest{Only: api.OnlyNew}, g.newUpload(c, r.namespace)
+	switch {
+	case r.isMoving():
+		req.Former, u = r.named, g.newUpload(c, r.namespace, registrykeeper.Repository(r.named))
+	case r.claimed == r.namespace:
+		req.Only, r.isRestoring = "", true
+	}
+	list, err := u.list(ctx, req)
+	if errors.Is(err, api.ErrUnproven) {
+		return &nameError{err, "if the namespace is yours, run dockchain author claim " + r.namespace}
+	}
+	if err == nil {
+		r.refusal, err = u.content(ctx, req, list)
+	}
+	if failure := cmp.Or(err, r.refusal); failure != nil && r.isMoving() {
+		return r.formerError(fmt.Errorf("your releases could not be copied from %s to %s: %w", r.named, r.namespace, failure))
+	}
+	if err != nil {
+		return &nameError{
+			fmt.Errorf("%s could not be brought up to date: %w", r.namespace, err),
+			loginHint(r.namespace, err) + "repeat the command",
+		}
+	}
+	return nil
+}
+
+// formerError returns the error of a command that cannot leave the registry that the log names.
+func (r *registryKeeper) formerError(cause error) error {
+	return &nameError{
+		cause,
+		loginHint(r.namespace, cause) + "try again later. To give up what only " + r.named +
+			" has, run dockchain author claim " + r.named + " --end on the machine that has signed last",
+	}
 }
 
 // A registryAnswer is the result of reading the log in a registry.
@@ -99,8 +153,8 @@ type registryAnswer struct {
 
 // readRegistries has the node import the logs of the command's registry, and of the one that the log names. An import
 // may name a further one, to which another machine has moved.
-func (s *signing) readRegistries(ctx context.Context, c *api.Client) (map[string]registryAnswer, error) {
-	r, answers := &s.registry, map[string]registryAnswer{}
+func (g *global) readRegistries(ctx context.Context, c *api.Client) (map[string]registryAnswer, error) {
+	s, r, answers := &g.signing, &g.signing.registry, map[string]registryAnswer{}
 	isUnread := func(namespace string) bool {
 		_, isRead := answers[namespace]
 		return namespace != "" && !isRead
@@ -112,24 +166,29 @@ func (s *signing) readRegistries(ctx context.Context, c *api.Client) (map[string
 		if s.keeper == "" {
 			r.namespace, r.isClaimed = r.named, r.named != ""
 		}
+		if r.named+r.namespace != "" && len(answers) == 0 {
+			if err := requireRevision(ctx, c, revision.KeeperComparison); err != nil {
+				return nil, err
+			}
+		}
 		switch {
 		case isUnread(r.named):
-			answers[r.named] = s.readRegistry(ctx, c, r.named)
+			answers[r.named] = g.readRegistry(ctx, c, r.named)
 		case isUnread(r.namespace):
-			answers[r.namespace] = s.readRegistry(ctx, c, r.namespace)
+			answers[r.namespace] = g.readRegistry(ctx, c, r.namespace)
 		default:
 			return answers, nil
 		}
 	}
 }
 
-func (s *signing) readRegistry(ctx context.Context, c *api.Client, namespace string) registryAnswer {
-	if s.isUrgent() {
+func (g *global) readRegistry(ctx context.Context, c *api.Client, namespace string) registryAnswer {
+	if g.signing.isUrgent() {
 		limited, cancel := context.WithTimeout(ctx, keyChangePatience)
 		defer cancel()
 		ctx = limited
 	}
-	missing, err := c.MissingUploads(ctx, api.MissingUploadsRequest{Namespace: namespace})
+	missing, err := g.newUpload(c, namespace).list(ctx, api.MissingUploadsRequest{Only: api.OnlyLog})
 	return registryAnswer{missing, err}
 }
 
@@ -168,98 +227,14 @@ func checkSoleKey(ctx context.Context, c *api.Client) error {
 }
 
 func unreadError(namespace string, err error) error {
-	return &nameError{
-		fmt.Errorf("nothing was signed, because your keeper may have newer entries: %v", err),
-		fmt.Sprintf("try again once everybody can read %s/dockchain; if its tag log is damaged, delete it. "+
-			"If no other machine signs for you, you can start a node, sign with --keeper none, and upload later", namespace),
+	hint := "try again later. If you have deleted " + registrykeeper.Repository(namespace) + ", run dockchain author claim " + namespace
+	if strings.Contains(err.Error(), api.ErrMalformed.Error()) { // the API has no code for it
+		hint = "delete the tag log of " + registrykeeper.Repository(namespace) + ", and try again on the machine that has signed last"
 	}
+	return &nameError{unsignedError(fmt.Errorf("your keeper may have newer entries: %v", err)), hint}
 }
 
-// applyKeeperChoice makes the log name the command's registry, or none, and tells the one that it has named before.
-func (g *global) applyKeeperChoice(ctx context.Context, c *api.Client) error {
-	s, r := &g.signing, &g.signing.registry
-	if !r.isChanging() {
-		return nil
-	}
-	former := r.named
-	choice := api.KeeperChoice{Namespace: cmp.Or(r.namespace, former), End: r.namespace == "", Way: api.Way{Keeper: s.keeper}}
-	if _, err := c.ChooseKeeper(ctx, choice); err != nil {
-		return fmt.Errorf("recording your keeper in your log: %w", err)
-	}
-	r.named = r.namespace
-	if r.isShared && former == "" {
-		g.warn("if you have made any, %s", ciKeysWarning)
-	}
-	if former != "" {
-		g.announceEnd(ctx, c, former)
-	}
-	return nil
-}
-
-// announceEnd gives a registry the log that no longer names it.
-func (g *global) announceEnd(ctx context.Context, c *api.Client, former string) {
-	g.ui.note("%s is no longer your keeper, so readers stop downloading from there.", former)
-	if err := g.newUpload(c, former).log(ctx, 0); err != nil {
-		g.warn("its readers do not know that: %s. Delete %s/dockchain:log, so that they stop relying on it", oneLine(err.Error()), former)
-	}
-}
-
-// finishRegistry uploads what the command has signed, and reports whether its keeper is a registry. The entries in the
-// range of again are uploaded even if they should be there.
-func (g *global) finishRegistry(ctx context.Context, c *api.Client, again api.MissingUploadsRequest) (isRegistry bool, _ error) {
-	r := &g.signing.registry
-	if r.isSkipped || r.namespace+r.named == "" {
-		return false, nil
-	}
-	former := r.named
-	err := r.readClaims(ctx, c)
-	if err == nil && g.signing.endsClaim() && r.named != former {
-		g.announceEnd(ctx, c, former)
-		return true, nil
-	}
-	if err == nil {
-		err = g.applyKeeperChoice(ctx, c)
-	}
-	switch {
-	case err == nil && r.namespace == "":
-		return false, nil
-	case err == nil && !r.isClaimed && former != r.namespace:
-		g.warn("%s", r.unclaimedError())
-		return false, nil
-	case err == nil && !r.isClaimed:
-		g.announceEnd(ctx, c, r.namespace)
-	case err == nil:
-		err = g.uploadSigned(ctx, c, again)
-	}
-	if err != nil {
-		return true, uploadError(cmp.Or(r.namespace, r.named), fmt.Errorf("%w: it is signed, but not kept: %w", errPartial, err))
-	}
-	return true, nil
-}
-
-func (g *global) uploadSigned(ctx context.Context, c *api.Client, again api.MissingUploadsRequest) error {
-	upload := g.newUpload(c, g.signing.registry.namespace)
-	if g.signing.isUrgent() { // upload the log first, without waiting for pending layers
-		if err := upload.log(ctx, 0); err != nil {
-			return err
-		}
-	}
-	absent, err := upload.all(ctx, again)
-	if err != nil {
-		return err
-	}
-	absent = slices.Compact(absent)
-	if len(absent) > 0 {
-		g.warn("%s lacks %s that this machine does not have or has blocked, such as %s. To upload one, fetch and publish it again",
-			upload.namespace, plural(len(absent), "release"), strings.Join(absent[:min(len(absent), 3)], ", "))
-	}
-	if g.signing.leavesContent() {
-		g.ui.note("%s has the entry. Only this node has its content, so keep it running.", upload.namespace)
-	} else {
-		g.ui.note("Kept by %s.", upload.namespace)
-	}
-	return nil
-}
+func unsignedError(cause error) error { return fmt.Errorf("nothing was signed, because %w", cause) }
 
 // refuseRegistryForCI returns an error if the command's keeper is a registry. It ends one that only the log still names.
 func (g *global) refuseRegistryForCI(ctx context.Context, c *api.Client) error {
@@ -280,7 +255,7 @@ func (g *global) refuseRegistryForCI(ctx context.Context, c *api.Client) error {
 	if err := g.beforeSigning(ctx, c); err != nil {
 		return err
 	}
-	return g.applyKeeperChoice(ctx, c)
+	return g.chooseRegistry(ctx, c)
 }
 
 // leaveNodeKeeper prepares the change of the setting keeper to a registry. If it names a node now, this machine takes

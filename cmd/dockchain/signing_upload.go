@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,8 @@ const (
 	parallelImages = 4
 	// readBackPatience is how long a registry may go on showing the previous log after a push.
 	readBackPatience = 15 * time.Second
+	// maxLogReads ends an upload that never settles, because the node keeps signing or the registry keeps going back.
+	maxLogReads = 50
 )
 
 var errNotReadBack = errors.New("the registry has accepted the log, but does not show it to readers")
@@ -31,61 +34,83 @@ type upload struct {
 	g         *global
 	node      *api.Client
 	namespace string
+	mountFrom []string // repositories that may have the layers already
 	open      func() (*push.Repository, error)
 }
 
-func (g *global) newUpload(c *api.Client, namespace string) *upload {
-	return &upload{g: g, node: c, namespace: namespace, open: sync.OnceValues(func() (*push.Repository, error) {
+func (g *global) newUpload(c *api.Client, namespace string, mountFrom ...string) *upload {
+	open := func() (*push.Repository, error) {
 		return push.Open(registrykeeper.Repository(namespace), "dockchain/"+version())
-	})}
+	}
+	return &upload{g: g, node: c, namespace: namespace, mountFrom: mountFrom, open: sync.OnceValues(open)}
 }
 
-// all uploads the missing releases and documents, and then the log. It returns the releases that it has left out.
-func (u *upload) all(ctx context.Context, req api.MissingUploadsRequest) (absent []string, _ error) {
-	for more := true; more; req = (api.MissingUploadsRequest{}) {
-		req.Namespace = u.namespace
-		missing, err := u.node.MissingUploads(ctx, req)
-		absent, more = append(absent, missing.Absent...), missing.More
-		if err != nil || missing.Current {
-			return absent, err
-		}
-		if err := u.images(ctx, missing.Images); err != nil {
-			return nil, err
-		}
-		if err := u.log(ctx, missing.Uploaded); err != nil {
-			return nil, err
-		}
-	}
-	return absent, nil
+// showWait says on a terminal what the command waits for, until stop is called.
+func (u *upload) showWait() (stop func()) {
+	u.g.ui.startSpinner("waiting for " + u.namespace)
+	return u.g.ui.stopSpinner
 }
 
-func (u *upload) images(ctx context.Context, all []api.KeptImage) error {
-	repository, err := u.open()
-	if err != nil || len(all) == 0 {
-		return err
+// list has the node read the registry, and returns the first images that req asks for.
+func (u *upload) list(ctx context.Context, req api.MissingUploadsRequest) (api.MissingUploads, error) {
+	defer u.showWait()()
+	req.Namespace = u.namespace
+	return u.node.MissingUploads(ctx, req)
+}
+
+// content uploads list, which is the answer to req, and the lists that follow it. An image that fails does not stop the
+// others, and becomes the refusal. Once several have failed, the registry is probably down, and the rest is left.
+func (u *upload) content(ctx context.Context, req api.MissingUploadsRequest, list api.MissingUploads) (refusal, err error) {
+	for failed := 0; ; {
+		show, stop := u.g.ui.progressWithWait(elapsedMessage("uploading to " + u.namespace))
+		failures := u.images(ctx, list.Images, parallelImages-failed, show)
+		stop()
+		if len(failures) > 0 && (ctx.Err() != nil || push.IsDenied(failures[0])) {
+			return nil, failures[0]
+		}
+		if len(failures) > 0 {
+			refusal, failed = cmp.Or(refusal, failures[0]), failed+len(failures)
+		}
+		if !list.More || failed >= parallelImages {
+			return refusal, nil
+		}
+		req.Next = list.Next
+		if list, err = u.list(ctx, req); err != nil {
+			return refusal, err
+		}
 	}
-	show, stop := u.g.ui.progressWithWait(elapsedMessage("uploading to " + u.namespace))
-	defer stop()
+}
+
+// images pushes all, and returns the failures. It gives up after maxFailures.
+func (u *upload) images(ctx context.Context, all []api.KeptImage, maxFailures int, show func(api.Progress)) (failures []error) {
 	var mu sync.Mutex
-	report := func(p api.Progress) {
-		mu.Lock()
-		defer mu.Unlock()
-		show(p)
-	}
 	pushes, ctx := errgroup.WithContext(ctx)
 	pushes.SetLimit(parallelImages)
 	for _, img := range all {
-		pushes.Go(func() error { return repository.Push(ctx, u.imageOf(ctx, img, report)) })
+		pushes.Go(func() error {
+			err := u.push(ctx, img, show)
+			if err == nil {
+				return nil
+			}
+			if img.Release != "" {
+				err = fmt.Errorf("uploading %s: %w", img.Release, err)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			failures = append(failures, err)
+			if len(failures) < maxFailures {
+				return nil
+			}
+			return err
+		})
 	}
-	return pushes.Wait()
+	_ = pushes.Wait() // failures has its error
+	return failures
 }
 
-// log uploads the log, and returns nil once everybody can read it. The registry has the content of so many entries.
-func (u *upload) log(ctx context.Context, uploaded uint64) error {
-	repository, err := u.open()
-	if err != nil {
-		return err
-	}
+// log uploads the log, and returns nil once everybody can read it and the proof of the claim.
+func (u *upload) log(ctx context.Context) error {
+	defer u.showWait()()
 	if !u.g.hasTempNode { // which holds the lock
 		unlock, err := lockDir(ctx, u.g.home) // another command's older log must not arrive after this one
 		if err != nil {
@@ -96,31 +121,39 @@ func (u *upload) log(ctx context.Context, uploaded uint64) error {
 	var pushed []byte
 	var pushedAt time.Time
 	backoff := retry.Backoff{Min: 200 * time.Millisecond, Max: 4 * time.Second}
-	for reads := 0; ; reads++ {
-		missing, err := u.node.KeptLog(ctx, api.KeptLogRequest{Namespace: u.namespace, Uploaded: uploaded})
+	for reads := range maxLogReads {
+		kept, err := u.node.KeptLog(ctx, api.KeptLogRequest{Namespace: u.namespace})
+		missing := kept.Before
+		if kept.Image != nil {
+			missing = append(missing, *kept.Image)
+		}
 		switch {
-		case err == nil && missing.Image == nil:
+		case err == nil && len(missing) == 0:
 			return nil
 		case err != nil && pushed == nil:
 			return err
-		case pushed != nil && time.Since(pushedAt) > readBackPatience:
+		case err == nil && !bytes.Equal(missing[len(missing)-1].Manifest, pushed):
+			for _, img := range missing {
+				if err := u.push(ctx, img, func(api.Progress) {}); err != nil {
+					return err
+				}
+			}
+			pushed, pushedAt = missing[len(missing)-1].Manifest, time.Now()
+		case time.Since(pushedAt) > readBackPatience:
 			return errors.Join(errNotReadBack, err)
-		case err == nil && !bytes.Equal(missing.Image.Manifest, pushed):
-			if err := repository.Push(ctx, u.imageOf(ctx, *missing.Image, func(api.Progress) {})); err != nil {
-				return err
-			}
-			if pushed == nil {
-				pushedAt = time.Now()
-			}
-			pushed = missing.Image.Manifest
 		case !retry.Sleep(ctx, backoff.Delay(reads/2)):
 			return ctx.Err()
 		}
 	}
+	return errNotReadBack
 }
 
-func (u *upload) imageOf(ctx context.Context, img api.KeptImage, report func(api.Progress)) push.Image {
-	out := push.Image{Tag: img.Tag, Manifest: img.Manifest}
+func (u *upload) push(ctx context.Context, img api.KeptImage, report func(api.Progress)) error {
+	repository, err := u.open()
+	if err != nil {
+		return err
+	}
+	out := push.Image{Tag: img.Tag, Manifest: img.Manifest, MountFrom: u.mountFrom}
 	for _, b := range img.Blobs {
 		blob := push.BlobOf(b.Data)
 		if b.Data == nil {
@@ -131,7 +164,7 @@ func (u *upload) imageOf(ctx context.Context, img api.KeptImage, report func(api
 		}
 		out.Blobs = append(out.Blobs, blob)
 	}
-	return out
+	return repository.Push(ctx, out)
 }
 
 // An uploadReader reports how much of a blob has been read.
@@ -152,8 +185,13 @@ func (r *uploadReader) Read(p []byte) (int, error) {
 func uploadError(namespace string, err error) error {
 	hint := "to complete the upload, run dockchain author claim " + namespace +
 		"; to stop using it, dockchain config set keeper none"
-	if push.IsDenied(err) {
-		hint = fmt.Sprintf("log in with docker login as somebody who may push to %s; %s", registrykeeper.Repository(namespace), hint)
+	return &nameError{err, loginHint(namespace, err) + hint}
+}
+
+// loginHint returns the first part of a hint if err shows that no login may write to namespace, and otherwise "".
+func loginHint(namespace string, err error) string {
+	if !push.IsDenied(err) {
+		return ""
 	}
-	return &nameError{err, hint}
+	return "log in with docker login or podman login as somebody who may push to " + registrykeeper.Repository(namespace) + "; "
 }

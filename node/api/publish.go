@@ -28,6 +28,8 @@ type PublishRequest struct {
 	// Pushed is the repository, "me/NAME", that a "blobs:" source was pushed to, if it differs from the one in As. The
 	// image's referrers in that repository are published too.
 	Pushed string `json:"pushed,omitempty"`
+	// Stage is a random name. With it, the publish signs only after you have pushed its content to your keeper, a registry.
+	Stage string `json:"stage,omitempty"`
 	Way
 }
 

@@ -318,7 +318,12 @@ var (
 	// RouteKeptLog reads your log in a registry in the same way, and returns the image to replace it with. Push that
 	// after the other images, and ask again until there is none.
 	RouteKeptLog = newRoute[KeptLogRequest, KeptLog]("POST /api/v1/author/keeper/log")
-	// RouteKeptBlob sends a file of a valid release, if your log names a registry as your keeper.
+	// RouteStaged waits until a publish with that stage has passed its checks, and lists the images to push before it signs.
+	// Push them, and ask again. Cancel the last request once the publish has ended.
+	RouteStaged = newRoute[StagedRequest, Staged]("POST /api/v1/author/keeper/staged")
+	// RouteCheckKeeper reads your log and releases in a registry as a stranger does, and names the releases that it lacks.
+	RouteCheckKeeper = newRoute[KeeperCheckRequest, KeeperCheck]("POST /api/v1/author/keeper/check")
+	// RouteKeptBlob sends a file of a listed image, or of any valid release if your log names a registry as your keeper.
 	RouteKeptBlob = newRaw[KeptBlobParams]("GET /api/v1/author/keeper/blobs/{digest}", "the file")
 	// RouteNobodyElse confirms that no other node has the author's log, so that a restored node can sign without
 	// checking for newer entries.

@@ -52,7 +52,7 @@ func (n *Network) Routes() *httpapi.Mux {
 	m.Endorsements(n)
 	m.Sync(n.Publisher.Sync)
 	m.ViaKeeper(keeperAPI{n}, n.Actions.Logs)
-	m.RegistryKeeper(n.Names.ChooseKeeper, n.Planner, n.openKeptBlob)
+	m.RegistryKeeper(n.Names.ChooseKeeper, n.Planner, n.Stages.Next)
 	m.Claims(n.Names)
 	m.Sealer(n.Sealer)
 	m.Talk(n.Talk)

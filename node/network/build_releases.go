@@ -13,6 +13,7 @@ import (
 	"github.com/dockchains/dockchain/node/release/fetch"
 	"github.com/dockchains/dockchain/node/release/patchcache"
 	"github.com/dockchains/dockchain/node/release/publish"
+	"github.com/dockchains/dockchain/node/release/registryplan"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/serve/imageio"
 	"github.com/dockchains/dockchain/node/store/blobs"
@@ -114,6 +115,7 @@ func (n *Network) buildImages() (err error) {
 		Seeder:  n.Seeder,
 		Keepers: n.Keepers,
 	}, n.serviceLog)
+	n.Stages = registryplan.NewStages()
 	n.Publisher = publish.NewPublisher(publish.PublisherDeps{
 		Me:          n.Me,
 		Store:       n.Store,
@@ -139,6 +141,7 @@ func (n *Network) buildImages() (err error) {
 		Documents:   n.Documents,
 		Fetcher:     n.Fetcher,
 		Net:         n.remote.Net,
+		Stage:       n.stage,
 		OnKept:      func(ih metainfo.Infohash) { n.Pinner.RecordCopy(ih) },
 	}, n.serviceLog)
 	return nil

@@ -57,7 +57,7 @@ func (n *Network) buildRetention() (err error) {
 		Pulls:       n.Pulls,
 		Metadata:    n.Metadata,
 		Keeper:      n.Signer.KeeperPeer,
-		Uploaded:    n.uploadedEntries,
+		InRegistry:  n.inRegistry,
 		Gateway:     n.cfg.Gateway(),
 		HasCIKey:    n.ciKey != nil,
 		Domains:     n.NameResolver,

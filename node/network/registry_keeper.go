@@ -2,16 +2,16 @@ package network
 
 import (
 	"cmp"
+	"context"
 	"fmt"
-	"os"
 
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
-	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/author/keeper"
 	"github.com/dockchains/dockchain/node/author/registrykeeper"
+	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/registryplan"
 )
 
@@ -22,12 +22,15 @@ func (n *Network) buildPlanner() error {
 		Store:     n.Store,
 		Ledger:    n.Ledger,
 		State:     n.keeperState(),
-		Client:    n.NameResolver.KeeperClient(),
+		Client:    n.NameResolver.KeeperClient().ForAuthor(),
 		Validator: n.Validator,
 		Catalog:   n.Catalog,
 		Syncer:    n.Syncer,
 		Inventory: n.Inventory,
 		Documents: n.Documents,
+		Stages:    n.Stages,
+		Blobs:     n.Blobs,
+		Gates:     n.Gates,
 		Keeper:    func() string { return n.keeperInLinks(n.Me.ID) },
 	}, n.log)
 	return nil
@@ -63,12 +66,12 @@ func (n *Network) configuredRegistry() string {
 	return keeper.RegistryOf(address)
 }
 
-// openKeptBlob opens a blob of a valid release for an upload. Without a keeper, the API gives out none this way.
-func (n *Network) openKeptBlob(d digest.Digest) (*os.File, error) {
-	if n.keeperInLinks(n.Me.ID) == "" || n.Catalog.IsPrivate() {
-		return nil, fmt.Errorf("%w: %s", api.ErrNotFound, d)
+// stage has a command upload the content of a publish. Everybody can read a registry, so not all networks may use one.
+func (n *Network) stage(ctx context.Context, name string, maps []image.TorrentMap, documents [][]byte) error {
+	if err := n.Planner.CheckNetwork(); err != nil {
+		return err
 	}
-	return n.Gates.OpenBlob(d)
+	return n.Stages.Await(ctx, name, maps, documents)
 }
 
 // keeperInLinks returns the registry that the links to author's releases name, or "".
@@ -79,23 +82,21 @@ func (n *Network) keeperInLinks(author ledger.AuthorID) string {
 	return ""
 }
 
-// uploadedEntries returns how many of the author's entries the registry that her log names has, with their content.
-func (n *Network) uploadedEntries() uint64 {
-	if namespace := n.keeperInLinks(n.Me.ID); namespace != "" {
-		return n.Planner.Uploaded(namespace)
-	}
-	return 0
+// inRegistry returns a function that reports whether the registry that the author's log names had one of her releases at
+// the last comparison.
+func (n *Network) inRegistry() func(entry uint64, image digest.Digest) bool {
+	return n.Planner.Last(n.keeperInLinks(n.Me.ID)).Has
 }
 
-// registryProblem returns nil unless the author's log names a registry that lacks a part of it.
+// registryProblem returns nil unless the author's log names a registry that lacks a part of it, or a release.
 func (n *Network) registryProblem() *health.Problem {
 	namespace := n.keeperInLinks(n.Me.ID)
 	if namespace == "" || n.Validator.IsFrozen(n.Me.ID) {
 		return nil
 	}
-	head, err := n.Ledger.Head(n.Me.ID)
-	if err != nil || n.uploadedEntries() >= head.Size {
-		return nil
+	last := n.Planner.Last(namespace)
+	if head, err := n.Ledger.Head(n.Me.ID); err == nil && last.Size < head.Size {
+		return health.RegistryBehind(namespace)
 	}
-	return health.RegistryBehind(namespace)
+	return health.RegistryLacks(namespace, last.Lacking)
 }

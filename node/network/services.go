@@ -139,6 +139,7 @@ type Services struct {
 	Hosts    *hosts.Service          // nil offline, and outside the public network
 	Keepers  *registrykeeper.Keepers // likewise, and without check_names
 	Planner  *registryplan.Planner
+	Stages   *registryplan.Stages
 	Starter  *lazypull.Starter
 	Comparer *imagediff.Comparer
 	News     *news.News

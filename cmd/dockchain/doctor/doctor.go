@@ -39,6 +39,7 @@ type Node interface {
 	Author(ctx context.Context, name string) (api.AuthorStatus, error)
 	Peers(context.Context) ([]api.PeerStatus, error)
 	Clock(context.Context) (api.ClockStatus, error)
+	CheckKeeper(context.Context, api.KeeperCheckRequest) (api.KeeperCheck, error)
 	ExplainPolicy(context.Context, api.PolicyRequest) (api.PolicyStatus, error)
 }
 
@@ -127,7 +128,7 @@ func Examine(ctx context.Context, p *Patient) []Line {
 	var lines []Line
 	for _, check := range []func(context.Context, *Patient) []Line{
 		checkConfig, checkData, checkDisk, checkStore,
-		checkBlobs, checkRevoked, checkKeys, checkAuthor, checkNames,
+		checkBlobs, checkRevoked, checkKeys, checkAuthor, checkNames, checkRegistryKeeper,
 		checkDates, checkMembers, checkWitnesses,
 		checkPorts, checkListeners, checkProxy, checkPeers, checkSite, checkRateLimits,
 		checkClock, checkDocker, checkLoads, checkSnapshotter, checkMounts, checkClients, checkContentStore,

@@ -44,6 +44,10 @@ func (f *fakeNode) Trusted(context.Context) (api.TrustStatus, error) {
 	return f.trust, f.broken
 }
 func (f *fakeNode) Clock(context.Context) (api.ClockStatus, error) { return f.clock, f.broken }
+func (*fakeNode) CheckKeeper(context.Context, api.KeeperCheckRequest) (api.KeeperCheck, error) {
+	return api.KeeperCheck{Current: true}, nil
+}
+
 func (f *fakeNode) ExplainPolicy(context.Context, api.PolicyRequest) (api.PolicyStatus, error) {
 	return f.policy, f.err
 }

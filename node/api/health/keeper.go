@@ -1,6 +1,12 @@
 package health
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/opencontainers/go-digest"
+)
 
 // KeptImages checks that a keeper has the images that it keeps for others.
 func KeptImages(images, missing int) *Problem {
@@ -56,6 +62,38 @@ func OwnKeeper(host string, isUnreachable bool, lacks []string) *Problem {
 		Cause: "it has no follow rule for that name, has lost files, or is still fetching",
 		Fix: "on the keeper, run dockchain doctor and dockchain pin ls, and dockchain fetch for an image that was " +
 			"removed there; leave this node running meanwhile",
+	}
+}
+
+// LackingRelease is a valid release whose image your keeper does not have.
+type LackingRelease struct {
+	Name   string        `json:"name"` // as me/REPO:TAG; the tag may have moved since
+	Digest digest.Digest `json:"digest"`
+	// Restorable means that a claim uploads it: this node has its files, and none of its names is revoked.
+	Restorable bool `json:"restorable,omitempty"`
+}
+
+// RegistryLacks is the problem of an author whose keeper, the registry namespace, lacks releases. It is nil for none.
+func RegistryLacks(namespace string, lacking []LackingRelease) *Problem {
+	if len(lacking) == 0 {
+		return nil
+	}
+	const maxNamed = 3
+	var names []string
+	for _, r := range lacking[:min(len(lacking), maxNamed)] {
+		names = append(names, fmt.Sprintf("%s (%.19s)", r.Name, r.Digest))
+	}
+	if len(lacking) > maxNamed {
+		names = append(names, fmt.Sprint(len(lacking)-maxNamed, " more"))
+	}
+	upload := "to upload one, publish that image again from a machine that has it"
+	if slices.ContainsFunc(lacking, func(r LackingRelease) bool { return r.Restorable }) {
+		upload = "to upload what this machine has, run dockchain author claim " + namespace
+	}
+	return &Problem{
+		Text:  "your keeper " + namespace + " lacks " + strings.Join(names, ", "),
+		Cause: "the registry has deleted or refused such a release, or never got it, so its link needs a peer",
+		Fix:   upload + "; to give one up, run dockchain revoke " + lacking[0].Digest.String(),
 	}
 }
 

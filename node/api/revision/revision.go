@@ -10,6 +10,9 @@ const (
 	// request and ignore a part of it. For example, it may give a private image to an open network.
 	Oldest = iota + 12
 
+	// KeeperComparison nodes compare a log with a registry that is its keeper, and stage releases for it.
+	KeeperComparison
+
 	// Current is the revision of this program.
 	Current = Oldest + iota - 1
 )

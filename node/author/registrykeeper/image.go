@@ -20,8 +20,8 @@ const (
 	// manifestCopyTag is the tag of [ManifestCopy].
 	manifestCopyTag = "log-manifest"
 	layerType       = "application/vnd.dev.cosign.simplesigning.v1+json"
-	// maxReleaseLayers limits the layers under one tag of a release.
-	maxReleaseLayers = 128
+	// MaxReleaseLayers limits the layers under one tag of a release.
+	MaxReleaseLayers = 128
 )
 
 // Repository returns the repository in which namespace keeps everything, as HOST/REPO.
@@ -40,7 +40,7 @@ func ReleaseImages(root digest.Digest, blobs []api.KeptBlob) (all []api.KeptImag
 		}
 		isListed[b.Digest] = true
 	}
-	for part := range slices.Chunk(layers, maxReleaseLayers) {
+	for part := range slices.Chunk(layers, MaxReleaseLayers) {
 		tag := ReleaseTag(root)
 		if len(all) > 0 {
 			tag = fmt.Sprint(tag, "-", len(all)+1)

@@ -47,6 +47,15 @@ func (k *Kind) signed(author ledger.AuthorID, entry uint64, a *ledger.Attest) *S
 	return &Signed{Kind: k, Author: author, Repo: repo, Image: a.Subject, Entry: entry, Document: *a.Content}
 }
 
+// AttachedBy returns the document that log entry e attaches to an image, if it does.
+func AttachedBy(e *ledger.Entry) (_ ledger.Descriptor, ok bool) {
+	s := signedDocumentOf(e)
+	if s == nil {
+		return ledger.Descriptor{}, false
+	}
+	return s.Document, true
+}
+
 // signedDocumentOf returns the document, such as a README, that log entry e attaches to an image, or nil.
 func signedDocumentOf(e *ledger.Entry) *Signed {
 	a, ok := e.Statement.(*ledger.Attest)

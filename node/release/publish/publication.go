@@ -29,6 +29,7 @@ type publication struct {
 	refs   []image.Ref
 	lease  *blobs.Lease
 	keeper *keeper.Session // nil without a keeper
+	stage  stage
 	report func(api.Progress)
 
 	entries  []*signing.Pending
@@ -156,6 +157,7 @@ func (pub *publication) addDocument(
 	}
 	pub.findDocumentByProofs(ctx, entry, kind)
 	pub.entries = append(pub.entries, entry)
+	pub.stage.documents = append(pub.stage.documents, document)
 	pub.unsent.Blobs = append(pub.unsent.Blobs, image.Descriptor{Digest: digest.FromBytes(document), Size: int64(len(document))})
 	return nil
 }

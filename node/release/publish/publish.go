@@ -41,7 +41,8 @@ func (p *Publisher) Publish(
 	if err != nil {
 		return api.Published{}, err
 	}
-	defer pub.close()                                     // once the image is registered
+	defer pub.close() // once the image is registered
+	pub.stage.name = req.Stage
 	if pub.keeper == nil && p.deps.Me.Restored.Unsure() { // fail before the import; signing checks again
 		if err := p.deps.Signer.EnsureReady(ctx); err != nil {
 			return api.Published{}, fmt.Errorf("signing the release: nothing was read yet: %w", err)

@@ -57,6 +57,8 @@ type PublisherDeps struct {
 	Net         peers.Network
 	OnKept      func(metainfo.Infohash) // called for each image that a keeper has confirmed
 	Registries  func() TagResolver      // a function, because the cache is built after the Publisher
+	// Stage returns once the command that has chosen name has uploaded these images and documents to a registry.
+	Stage func(ctx context.Context, name string, maps []image.TorrentMap, documents [][]byte) error
 }
 
 // A Publisher imports an image, derives its torrents, and signs and announces its release.

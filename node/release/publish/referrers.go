@@ -163,14 +163,14 @@ const maxRebuilds = 50
 // commitWithReferrers adds the referrers of subjects to pub, calls addRest to add the entries that follow them, and
 // commits. It returns the number of referrers. If another machine has released referrers in the meantime, it starts
 // over and calls addRest again. The keeper lets an author's machines sign in turns, and this one keeps its turn between
-// the attempts.
+// the attempts. It also starts over after an upload to a registry, which may take too long to hold the lock.
 func (p *Publisher) commitWithReferrers(
 	ctx context.Context, pub *publication, others referrerSources, subjects []digest.Digest, addRest func() error,
 ) (n int, err error) {
-	p.referrersMu.Lock()
-	defer p.referrersMu.Unlock()
 	earlier := len(pub.entries)
 	attempt := func() error {
+		p.referrersMu.Lock()
+		defer p.referrersMu.Unlock()
 		pub.entries, pub.releases, pub.onCommit = pub.entries[:earlier], nil, nil
 		for _, ref := range pub.repositories() {
 			added, err := p.addAttached(ctx, pub, ref, others, subjects)
@@ -182,10 +182,18 @@ func (p *Publisher) commitWithReferrers(
 		if err := addRest(); err != nil {
 			return err
 		}
+		if err := pub.checkStaged(ctx); err != nil {
+			return err
+		}
 		return pub.commit(ctx)
 	}
 	for range maxRebuilds {
-		if err = attempt(); !errors.Is(err, errStale) {
+		err = attempt()
+		if errors.Is(err, errUnstaged) {
+			if err := pub.awaitStage(ctx); err != nil {
+				return n, err
+			}
+		} else if !errors.Is(err, errStale) {
 			break
 		}
 	}

@@ -2,117 +2,212 @@ package registryplan
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
+	"io"
 	"slices"
+
+	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
-	"github.com/dockchains/dockchain/node/author/authorlog"
 	"github.com/dockchains/dockchain/node/author/nameproof"
 	"github.com/dockchains/dockchain/node/author/registrykeeper"
-	"github.com/dockchains/dockchain/node/store"
-	"github.com/dockchains/dockchain/p2p/swarm/metainfo"
+	"github.com/dockchains/dockchain/node/image"
+	"github.com/dockchains/dockchain/node/release/documents"
 )
 
 // imagesPerList is the number of images after which a list ends. It keeps a list with the largest documents below the
 // limit of a response.
 const imagesPerList = 32
 
-// MissingUploads lists the images of the valid releases and documents that the registry may lack.
+// A remainder is the part of a list that has not been returned yet.
+type remainder struct {
+	next     string // see [api.MissingUploads.Next]
+	needs    []*need
+	former   string // the keeper from which the author moves, or ""
+	atFormer tagSet
+}
+
+// A source is a former keeper that has a blob.
+type source struct {
+	namespace string
+	size      int64
+}
+
+// MissingUploads lists the images of valid releases and documents that the command should push.
 func (p *Planner) MissingUploads(ctx context.Context, req api.MissingUploadsRequest) (api.MissingUploads, error) {
+	if !slices.Contains([]string{"", api.OnlyNew, api.OnlyLog}, req.Only) {
+		return api.MissingUploads{}, fmt.Errorf("%w: only is %.20q; want new or log", api.ErrBadRequest, req.Only)
+	}
 	p.reading.Lock()
 	defer p.reading.Unlock()
-	theirs, err := p.read(ctx, req.Namespace)
-	if err != nil {
-		return api.MissingUploads{}, err
-	}
-	ours, _, err := p.current(ctx, req.Namespace, theirs.Uploaded)
-	if err != nil {
-		return api.MissingUploads{}, err
-	}
-	list := api.MissingUploads{Images: []api.KeptImage{}, Uploaded: theirs.Uploaded, Shared: !p.deps.State.IsSoleSigner()}
-	if req.Namespace == p.deps.Keeper() {
-		if err := p.addProof(ctx, &list, req.Namespace); err != nil {
+	list := api.MissingUploads{Images: []api.KeptImage{}, Shared: !p.deps.State.IsSoleSigner()}
+	if req.Next == "" || req.Next != p.rest.next {
+		if err := p.plan(ctx, req, &list); err != nil {
 			return api.MissingUploads{}, err
 		}
 	}
-	if !p.deps.Validator.IsFrozen(p.deps.Me.ID) { // its releases wait for the recovery
-		if err := p.addEntries(ctx, &list, req, ours.Size); err != nil {
+	for len(p.rest.needs) > 0 && len(list.Images) < imagesPerList {
+		if err := p.add(ctx, &list, p.rest.needs[0]); err != nil {
 			return api.MissingUploads{}, err
 		}
+		p.rest.needs = p.rest.needs[1:]
 	}
-	list.Current = len(list.Images) == 0 && list.Uploaded == theirs.Uploaded && ours.equals(theirs)
+	p.rest.next = ""
+	if len(p.rest.needs) > 0 {
+		p.rest.next = rand.Text()
+	}
+	list.More, list.Next = p.rest.next != "", p.rest.next
+	list.Current = list.Current && len(list.Images) == 0
 	return list, nil
 }
 
-// addProof adds the proof of the author's claim if namespace has lost it, because readers would then stop polling.
-func (p *Planner) addProof(ctx context.Context, list *api.MissingUploads, namespace string) error {
-	proof := nameproof.NewImage(p.deps.Me.ID)
-	switch d, err := p.deps.Client.ProofDigest(ctx, namespace, proof.Digest()); {
-	case err != nil, d == proof.Digest():
-		return err
-	case d != "":
-		return fmt.Errorf("%w: %s is the proof of another author", api.ErrUnproven, nameproof.Location(namespace))
-	}
-	blobs := []api.KeptBlob{registrykeeper.BlobOf(proof.Layer), registrykeeper.BlobOf(proof.Config)}
-	list.Images = append(list.Images, api.KeptImage{Tag: nameproof.Tag, Manifest: proof.Manifest, Blobs: blobs})
-	return nil
-}
-
-// addEntries adds the entries that req names, and then those from list.Uploaded on, of a log with size entries.
-func (p *Planner) addEntries(ctx context.Context, list *api.MissingUploads, req api.MissingUploadsRequest, size uint64) error {
-	for i := req.From; i < min(req.To, list.Uploaded); i++ {
-		if err := p.addEntry(ctx, list, i); err != nil {
+// plan reads the registry, begins list, and puts the rest of what req asks for into p.rest.
+func (p *Planner) plan(ctx context.Context, req api.MissingUploadsRequest, list *api.MissingUploads) error {
+	p.rest = remainder{former: req.Former}
+	var former state
+	var err error
+	if req.Former != "" {
+		if former, err = p.read(ctx, req.Former); err != nil {
+			return err
+		}
+		if p.rest.atFormer, err = p.tags(ctx, req.Former); err != nil {
 			return err
 		}
 	}
-	for ; list.Uploaded < size && len(list.Images) < imagesPerList; list.Uploaded++ {
-		if err := p.addEntry(ctx, list, list.Uploaded); err != nil {
-			return err
-		}
-	}
-	list.More = list.Uploaded < size
-	return nil
-}
-
-// addEntry adds the content of the entry at index, if it has some that everybody may get.
-func (p *Planner) addEntry(ctx context.Context, list *api.MissingUploads, index uint64) error {
-	e, void, err := p.deps.Catalog.EntryAt(store.EntryAt{Author: p.deps.Me.ID, Index: index})
-	if err != nil || void != "" {
+	theirs, err := p.read(ctx, req.Namespace)
+	if err != nil {
 		return err
 	}
-	var images []api.KeptImage
-	if e.Release != nil {
-		images, err = p.imagesOf(ctx, list, e.Release)
-	} else if document := p.deps.Documents.Served(ctx, e); document != nil {
-		images = append(images, registrykeeper.DocumentImage(document))
+	ours, _, err := p.current(ctx, req.Namespace)
+	if err != nil {
+		return err
 	}
-	for _, img := range images {
-		if !slices.ContainsFunc(list.Images, func(listed api.KeptImage) bool { return listed.Tag == img.Tag }) {
-			list.Images = append(list.Images, img)
+	list.Uploaded, list.Current = ours.Size, ours.equals(theirs)
+	if req.Only != api.OnlyLog {
+		proof, err := p.lostProof(ctx, req.Namespace)
+		if err != nil {
+			return err
 		}
+		list.Images = append(list.Images, proof...)
 	}
+	if p.deps.Validator.IsFrozen(p.deps.Me.ID) { // its releases wait for the recovery
+		return nil
+	}
+	firstNew := theirs.Size
+	switch isDeleted := theirs.Size == 0 && req.Namespace == p.deps.Keeper(); {
+	case req.Only == "":
+		firstNew = 0
+	case req.Only == api.OnlyLog, isDeleted:
+		firstNew = ours.Size
+	case req.Former != "":
+		firstNew = former.Size
+	}
+	p.rest.needs, err = p.wanted(ctx, req, firstNew, ours.Size)
 	return err
 }
 
-// imagesOf returns the images that keep r. It adds r to list.Absent if this node lacks its files.
-func (p *Planner) imagesOf(ctx context.Context, list *api.MissingUploads, r *ledger.Release) ([]api.KeptImage, error) {
-	name := authorlog.SelfAuthor + "/" + r.Repo + ":" + r.Tag
-	ih, err := metainfo.ParseInfohash(r.Infohash)
-	if err != nil {
-		return nil, err
+// wanted returns what to upload of a log with size entries: the range of req, all that the former keeper has, and the
+// entries from firstNew on. It leaves out a new image with a revoked name, which the author may have deleted for good.
+func (p *Planner) wanted(ctx context.Context, req api.MissingUploadsRequest, firstNew, size uint64) ([]*need, error) {
+	isInRange := func(e *ledger.Entry) bool { return req.From <= e.Index && e.Index < req.To }
+	if firstNew == size && req.Former == "" {
+		return p.compare(req.From, min(req.To, size), nil, isInRange)
 	}
-	held, isHere := p.deps.Inventory.Complete(ih)
-	if !isHere || p.deps.Validator.IsReleaseBlocked(p.deps.Me.ID, r.Image.Digest) {
-		list.Absent = append(list.Absent, name)
+	listed, err := p.tags(ctx, req.Namespace)
+	if err != nil { // pushing what the registry has only costs requests
+		p.log.Debug("cannot list the tags of your keeper", "err", err)
+	}
+	needs, err := p.compare(0, size, listed, isInRange)
+	return slices.DeleteFunc(needs, func(n *need) bool {
+		isNew := n.entry.Index >= firstNew && !n.hasRevokedName
+		return !n.isRequired && !isNew && !p.rest.atFormer.hasAll(n.tags)
+	}), err
+}
+
+// lostProof returns the proof of the author's claim if her keeper has lost it, because readers would then stop polling.
+func (p *Planner) lostProof(ctx context.Context, namespace string) ([]api.KeptImage, error) {
+	if namespace != p.deps.Keeper() {
 		return nil, nil
 	}
-	if !p.deps.Validator.MayServe(ctx, ih) {
-		return nil, fmt.Errorf("%s cannot be uploaded yet: %w", name, p.deps.Validator.Rejection(ctx, ih))
+	proof := nameproof.NewImage(p.deps.Me.ID)
+	switch d, err := p.deps.Client.ProofDigest(ctx, namespace, proof.Digest()); {
+	case err != nil, d == proof.Digest():
+		return nil, err
+	case d != "":
+		return nil, fmt.Errorf("%w: %s is the proof of another author", api.ErrUnproven, nameproof.Location(namespace))
 	}
-	blobs := []api.KeptBlob{registrykeeper.BlobOf(held.Map.Encode())}
-	for _, b := range held.Map.Blobs {
+	blobs := []api.KeptBlob{registrykeeper.BlobOf(proof.Layer), registrykeeper.BlobOf(proof.Config)}
+	return []api.KeptImage{{Tag: nameproof.Tag, Manifest: proof.Manifest, Blobs: blobs}}, nil
+}
+
+// add adds the images of n to list, from this node's files or else from the former keeper.
+func (p *Planner) add(ctx context.Context, list *api.MissingUploads, n *need) (err error) {
+	r, isAtFormer := n.entry.Release, p.rest.atFormer.hasAll(n.tags)
+	if r == nil {
+		document := p.deps.Documents.Served(ctx, n.entry)
+		if want, _ := documents.AttachedBy(n.entry); document == nil && isAtFormer {
+			document, err = p.deps.Client.Document(ctx, p.rest.former, want.Digest, want.Size)
+		}
+		if document != nil {
+			list.Images = append(list.Images, registrykeeper.DocumentImage(document))
+		}
+		return err
+	}
+	m, isServed := p.servedMap(ctx, r)
+	from := ""
+	if !isServed {
+		if !isAtFormer || p.isBlocked(r) {
+			list.Absent = append(list.Absent, n.name())
+			return nil
+		}
+		from = p.rest.former
+		if m, err = p.readMap(ctx, from, r); err != nil {
+			return fmt.Errorf("reading %s at %s: %w", n.name(), from, err)
+		}
+	}
+	for _, b := range m.Blobs {
+		p.offeredBlobs.Set(b.Digest, source{from, b.Size})
+	}
+	p.offeredTags.Set(n.tags[0], struct{}{})
+	list.Images = append(list.Images, releaseImages(m, n.name())...)
+	return nil
+}
+
+// readMap downloads the torrent map of r from namespace, as a reader does first.
+func (p *Planner) readMap(ctx context.Context, namespace string, r *ledger.Release) (image.TorrentMap, error) {
+	b, err := p.deps.Client.Document(ctx, namespace, r.Torrents.Digest, r.Torrents.Size)
+	if err != nil {
+		return image.TorrentMap{}, err
+	}
+	return image.ParseTorrentMap(b)
+}
+
+// releaseImages returns the images that keep the release with the torrent map m. name may be "".
+func releaseImages(m image.TorrentMap, name string) []api.KeptImage {
+	blobs := []api.KeptBlob{registrykeeper.BlobOf(m.Encode())}
+	for _, b := range m.Blobs {
 		blobs = append(blobs, api.KeptBlob{Digest: b.Digest, Size: b.Size})
 	}
-	return registrykeeper.ReleaseImages(r.Image.Digest, blobs), nil
+	images := registrykeeper.ReleaseImages(m.Image.Digest, blobs)
+	for i := range images {
+		images[i].Release = name
+	}
+	return images
+}
+
+// OpenBlob opens a file of an image that is staged or was listed. While the author's log names a registry, it also opens
+// those of other valid releases.
+func (p *Planner) OpenBlob(ctx context.Context, d digest.Digest) (io.ReadCloser, error) {
+	from, wasOffered := p.offeredBlobs.Get(d)
+	switch {
+	case p.deps.Stages.has(d):
+		return p.deps.Blobs.Open(d)
+	case from.namespace != "":
+		return p.deps.Client.OpenBlob(ctx, from.namespace, d, 0, from.size)
+	case wasOffered, p.deps.Keeper() != "" && !p.deps.Catalog.IsPrivate():
+		return p.deps.Gates.OpenBlob(d)
+	}
+	return nil, fmt.Errorf("%w: %s", api.ErrNotFound, d)
 }

@@ -2,12 +2,18 @@
 // the format.
 //
 // The node never gets her login. It reads the registry as any stranger does, and lists the missing images for her
-// command to push. A command is done once the node reads back the log that it has planned.
+// command to push. A publish waits for its content to be pushed before it signs ([Stages]). A command is done once the
+// node has read back the log ([Planner.KeptLog]) and the command's releases ([Planner.Check]).
 //
 // Each call first reads the registry's log. Entries that this node lacks are imported, and another history freezes the
 // log, as a peer's does. A log that cannot be read is never replaced, because it may be ahead.
 //
-// The bucket store.Storage has one record, which saves downloads and uploads while the registry's log is unchanged:
+// What the registry lacks follows from one comparison of the log with the registry's tags (compare.go). An entry that
+// the registry's log does not have yet is new, and its content is uploaded. Other missing content was refused or
+// deleted, perhaps on purpose, so it is only named.
+//
+// The bucket store.Storage has one record. It saves downloads and uploads while the registry's log is unchanged, and
+// has the last comparison for views that use no network:
 //
 //	own-registry -> the state of the registry at the last call
 package registryplan
@@ -22,6 +28,7 @@ import (
 	"github.com/opencontainers/go-digest"
 
 	"github.com/dockchains/dockchain/internal/iolock"
+	"github.com/dockchains/dockchain/internal/lru"
 	"github.com/dockchains/dockchain/ledger"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/authorlog"
@@ -31,7 +38,11 @@ import (
 	"github.com/dockchains/dockchain/node/release/documents"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store"
+	"github.com/dockchains/dockchain/node/store/blobs"
 )
+
+// maxOffered limits the blobs and tags that are remembered as listed.
+const maxOffered = 1 << 16
 
 // Deps are the dependencies of [Planner].
 type Deps struct {
@@ -45,6 +56,9 @@ type Deps struct {
 	Syncer    *authorlog.Syncer
 	Inventory *seed.Inventory
 	Documents *documents.Service
+	Stages    *Stages
+	Blobs     *blobs.Store
+	Gates     *seed.Gates
 	// Keeper returns the namespace that the author's log names and claims, or "".
 	Keeper func() string
 }
@@ -56,6 +70,11 @@ type Planner struct {
 
 	reading iolock.Lock // held for a whole call
 	planned state       // the last result of KeptLog; guarded by reading
+	rest    remainder   // of the last list of images; guarded by reading
+
+	// What was listed for an upload. A blob has the former keeper that it is copied from, or the zero source.
+	offeredBlobs *lru.LRU[digest.Digest, source]
+	offeredTags  *lru.LRU[string, struct{}]
 
 	mu   sync.Mutex
 	last state // what the registry had at the last call
@@ -63,7 +82,12 @@ type Planner struct {
 
 // New returns a Planner with the state that is saved in deps.Store.
 func New(deps Deps, log *slog.Logger) *Planner {
-	p := &Planner{deps: deps, log: log.With("component", "registryplan")}
+	p := &Planner{
+		deps:         deps,
+		log:          log.With("component", "registryplan"),
+		offeredBlobs: lru.New[digest.Digest, source](maxOffered),
+		offeredTags:  lru.New[string, struct{}](maxOffered),
+	}
 	p.load()
 	return p
 }
@@ -76,9 +100,13 @@ func (p *Planner) KeptLog(ctx context.Context, req api.KeptLogRequest) (api.Kept
 	if err != nil {
 		return api.KeptLog{}, err
 	}
-	ours, content, err := p.current(ctx, req.Namespace, max(theirs.Uploaded, req.Uploaded))
-	if err != nil || ours.equals(theirs) {
+	ours, content, err := p.current(ctx, req.Namespace)
+	if err != nil {
 		return api.KeptLog{}, err
+	}
+	if ours.equals(theirs) {
+		proof, err := p.lostProof(ctx, req.Namespace)
+		return api.KeptLog{Before: proof}, err
 	}
 	img, full, err := registrykeeper.LogImage(content, theirs.Layers)
 	if err != nil {
@@ -86,11 +114,11 @@ func (p *Planner) KeptLog(ctx context.Context, req api.KeptLogRequest) (api.Kept
 	}
 	ours.Digest, ours.Layers = digest.FromBytes(img.Manifest), full
 	p.planned = ours
-	return api.KeptLog{Image: &img}, nil
+	return api.KeptLog{Image: &img, Before: []api.KeptImage{registrykeeper.ManifestCopy(img)}}, nil
 }
 
-// current returns the state and the content that the registry should have, given that many uploaded entries.
-func (p *Planner) current(ctx context.Context, namespace string, uploaded uint64) (state, registrykeeper.LogContent, error) {
+// current returns the state and the content that the registry should have.
+func (p *Planner) current(ctx context.Context, namespace string) (state, registrykeeper.LogContent, error) {
 	me := p.deps.Me.ID
 	for {
 		head, err := p.deps.Ledger.Head(me)
@@ -108,28 +136,35 @@ func (p *Planner) current(ctx context.Context, namespace string, uploaded uint64
 			Head:     newest,
 			Leaves:   func(from, to uint64) ([][]byte, error) { return p.deps.Ledger.Leaves(me, from, to) },
 			Extras:   p.deps.Syncer.ExtrasBeyondLog(me),
-			Uploaded: min(uploaded, head.Size),
+			Uploaded: head.Size,
 		}
-		return newState(namespace, head.Size, head.Root, content.Uploaded, content.Extras), content, nil
+		return newState(namespace, head.Size, head.Root, content.Extras), content, nil
 	}
 }
 
-// read takes in the log at namespace, and returns the state of the registry. If that does not have an earlier state of
-// the local log, it counts as empty.
-func (p *Planner) read(ctx context.Context, namespace string) (state, error) {
+// CheckNetwork fails unless this network may have a registry as its keeper.
+func (p *Planner) CheckNetwork() error {
 	if network := p.deps.Ledger.Network(); network != "public" || p.deps.Catalog.IsPrivate() {
-		return state{}, fmt.Errorf("%w: everybody can read a registry, so it is a keeper only in the public network, not in %s",
+		return fmt.Errorf("%w: everybody can read a registry, so it is a keeper only in the public network, not in %s",
 			api.ErrBadRequest, network)
 	}
-	known := map[digest.Digest]state{}
-	var digests []digest.Digest
-	for _, s := range []state{p.lastState(), p.planned} {
-		if s.Namespace == namespace && p.isPrefix(s) {
-			known[s.Digest], digests = s, append(digests, s.Digest)
-		}
+	return nil
+}
+
+// read takes in the log at namespace with a reader's code, and returns the state of the registry. If that does not have
+// an earlier state of the local log, it counts as empty.
+func (p *Planner) read(ctx context.Context, namespace string) (state, error) {
+	if err := p.CheckNetwork(); err != nil {
+		return state{}, err
 	}
-	log, d, err := p.deps.Client.OpenLog(ctx, namespace, digests...)
-	s := known[d]
+	var s state
+	if last := p.lastState(); last.Namespace == namespace && p.isPrefix(last) {
+		s = last
+	}
+	log, d, err := p.deps.Client.OpenLog(ctx, namespace, s.Digest)
+	if d != s.Digest || err != nil {
+		s = state{}
+	}
 	switch {
 	case errors.Is(err, api.ErrRegistryNotFound):
 	case err != nil:
@@ -139,7 +174,7 @@ func (p *Planner) read(ctx context.Context, namespace string) (state, error) {
 			return state{}, err
 		}
 	}
-	p.setLast(s)
+	p.setLog(namespace, s)
 	return s, nil
 }
 
@@ -149,11 +184,14 @@ func (p *Planner) takeIn(ctx context.Context, namespace string, log *registrykee
 		return state{}, fmt.Errorf("importing your log from %s: %w", namespace, err)
 	}
 	checkpoint, _ := log.Checkpoint()
-	s := newState(namespace, checkpoint.Size, checkpoint.Root, log.Uploaded, extras)
+	s := newState(namespace, checkpoint.Size, checkpoint.Root, extras)
 	if !p.isPrefix(s) {
 		return state{}, nil
 	}
 	s.Digest = log.Digest
+	if s.Digest == p.planned.Digest {
+		s.Layers = p.planned.Layers
+	}
 	return s, nil
 }
 

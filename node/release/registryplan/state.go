@@ -2,37 +2,49 @@ package registryplan
 
 import (
 	"encoding/json"
+	"reflect"
+	"slices"
 
 	"github.com/opencontainers/go-digest"
 	"golang.org/x/mod/sumdb/tlog"
 
 	"github.com/dockchains/dockchain/internal/kv"
 	"github.com/dockchains/dockchain/node/api"
+	"github.com/dockchains/dockchain/node/api/health"
 	"github.com/dockchains/dockchain/node/traffic/peers"
 )
 
 const stateKey = "own-registry"
 
-// state describes the author's log in a registry. The zero value is a registry without it.
+// state describes the author's log in a registry. Its Size is 0 for a registry without it.
 type state struct {
 	Namespace string        `json:"namespace"`
 	Digest    digest.Digest `json:"digest"` // of the manifest
-	Size      uint64        `json:"size"`
 	Root      tlog.Hash     `json:"root"`
-	Uploaded  uint64        `json:"uploaded"`
 	Extras    digest.Digest `json:"extras"`
 	// Layers are the full layers of entries, if this node has made them. It does not reuse those that others have listed.
 	Layers []api.KeptBlob `json:"layers,omitempty"`
+	Comparison
 }
 
-func newState(namespace string, size uint64, root tlog.Hash, uploaded uint64, extras []byte) state {
-	return state{Namespace: namespace, Size: size, Root: root, Uploaded: uploaded, Extras: digest.FromBytes(extras)}
+// A Comparison is what a registry had when it was last asked.
+type Comparison struct {
+	Size     uint64                  `json:"size"`     // of its log
+	Compared uint64                  `json:"uploaded"` // how many entries were compared with its tags
+	Lacking  []health.LackingRelease `json:"lacking,omitempty"`
 }
 
-// equals reports whether both have the same content.
-func (s state) equals(other state) bool {
-	return s.Root == other.Root && s.Uploaded == other.Uploaded && s.Extras == other.Extras
+// Has reports whether the registry had the release of an image in that entry.
+func (c Comparison) Has(entry uint64, image digest.Digest) bool {
+	return entry < c.Compared && !slices.ContainsFunc(c.Lacking, func(r health.LackingRelease) bool { return r.Digest == image })
 }
+
+func newState(namespace string, size uint64, root tlog.Hash, extras []byte) state {
+	return state{Namespace: namespace, Root: root, Extras: digest.FromBytes(extras), Comparison: Comparison{Size: size}}
+}
+
+// equals reports whether both have the same log.
+func (s state) equals(other state) bool { return s.Root == other.Root && s.Extras == other.Extras }
 
 func (p *Planner) load() {
 	_ = p.deps.Store.Storage().View(func(tx kv.Txn) error { // without it, the next call reads the registry
@@ -50,13 +62,28 @@ func (p *Planner) lastState() state {
 	return p.last
 }
 
-// setLast saves s. The caller holds reading.
-func (p *Planner) setLast(s state) {
+// setLog saves s as the log at namespace, and keeps the last comparison as far as s reaches. The caller holds reading.
+func (p *Planner) setLog(namespace string, s state) {
+	if last := p.lastState(); last.Namespace == namespace {
+		s.Compared, s.Lacking = min(last.Compared, s.Size), last.Lacking
+	}
+	s.Namespace = namespace
+	p.save(s)
+}
+
+// setLacking saves the result of comparing the log that was last read. The caller holds reading.
+func (p *Planner) setLacking(lacking []health.LackingRelease) {
+	s := p.lastState()
+	s.Compared, s.Lacking = s.Size, lacking
+	p.save(s)
+}
+
+func (p *Planner) save(s state) {
 	p.mu.Lock()
-	isNew := s.Digest != p.last.Digest || s.Namespace != p.last.Namespace
+	isSaved := reflect.DeepEqual(s, p.last)
 	p.last = s
 	p.mu.Unlock()
-	if !isNew {
+	if isSaved {
 		return
 	}
 	if err := p.deps.Store.Storage().Update(func(tx kv.Txn) error { return tx.Set(stateKey, peers.Encode(s)) }); err != nil {
@@ -64,10 +91,10 @@ func (p *Planner) setLast(s state) {
 	}
 }
 
-// Uploaded returns the number of entries that namespace had at the last call, with their content. It uses no network.
-func (p *Planner) Uploaded(namespace string) uint64 {
-	if s := p.lastState(); s.Namespace == namespace && p.isPrefix(s) {
-		return s.Uploaded
+// Last returns what namespace had at the last call. It uses no network.
+func (p *Planner) Last(namespace string) Comparison {
+	if s := p.lastState(); namespace != "" && s.Namespace == namespace && p.isPrefix(s) {
+		return s.Comparison
 	}
-	return 0
+	return Comparison{}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"net/http"
-	"os"
 
 	"github.com/opencontainers/go-digest"
 
@@ -15,19 +14,22 @@ import (
 type registryPlanner interface {
 	MissingUploads(context.Context, api.MissingUploadsRequest) (api.MissingUploads, error)
 	KeptLog(context.Context, api.KeptLogRequest) (api.KeptLog, error)
+	Check(context.Context, api.KeeperCheckRequest) (api.KeeperCheck, error)
+	OpenBlob(context.Context, digest.Digest) (io.ReadCloser, error)
 }
 
-// RegistryKeeper adds the routes with which a command keeps the author's log and releases in a registry. open must
-// open only the blobs of valid releases.
+// RegistryKeeper adds the routes with which a command keeps the author's log and releases in a registry.
 func (m *Mux) RegistryKeeper(
 	choose func(context.Context, api.KeeperChoice) (api.Said, error), planner registryPlanner,
-	open func(digest.Digest) (*os.File, error),
+	staged func(context.Context, api.StagedRequest) (api.Staged, error),
 ) {
 	handle(m, api.RouteChooseKeeper, choose)
 	handle(m, api.RouteMissingUploads, planner.MissingUploads)
 	handle(m, api.RouteKeptLog, planner.KeptLog)
-	handleRaw(m.routes, api.RouteKeptBlob, func(w http.ResponseWriter, _ *http.Request, p api.KeptBlobParams) {
-		f, err := open(digest.Digest(p.Digest))
+	handle(m, api.RouteStaged, staged)
+	handle(m, api.RouteCheckKeeper, planner.Check)
+	handleRaw(m.routes, api.RouteKeptBlob, func(w http.ResponseWriter, r *http.Request, p api.KeptBlobParams) {
+		f, err := planner.OpenBlob(r.Context(), digest.Digest(p.Digest))
 		if err != nil {
 			writeError(w, err)
 			return

@@ -60,10 +60,11 @@ type PinnerDeps struct {
 	Pulls       pullService
 	Metadata    metadataKeeper // may be nil
 	Keeper      func() peer.ID // returns the user's keeper, or ""; may be nil
-	Uploaded    func() uint64  // returns how many of her entries a registry keeps, with their releases; may be nil
 	Domains     domainHistory  // may be nil
 	Gateway     gateway.Patterns
 	HasCIKey    bool
+	// InRegistry returns a function that reports whether a registry keeps the user's release. It may be nil.
+	InRegistry func() func(entry uint64, image digest.Digest) bool
 	// Revocations returns a counter that increases with every event that may have made a valid release invalid.
 	Revocations func() int
 }

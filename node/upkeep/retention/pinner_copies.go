@@ -142,11 +142,11 @@ func (pn *Pinner) OwnCopies(ctx context.Context) ([]TagCopies, error) {
 
 // elsewhere returns a function that reports whether another node or a registry is known to have the user's release.
 func (pn *Pinner) elsewhere() func(release) bool {
-	var uploaded uint64
-	if pn.deps.Uploaded != nil {
-		uploaded = pn.deps.Uploaded()
+	if pn.deps.InRegistry == nil {
+		return pn.isCopied
 	}
-	return func(r release) bool { return r.entry < uploaded || pn.isCopied(r) }
+	isInRegistry := pn.deps.InRegistry()
+	return func(r release) bool { return isInRegistry(r.entry, r.digest) || pn.isCopied(r) }
 }
 
 // onlyHere returns the user's current releases that this node stores and no other node is known to hold.

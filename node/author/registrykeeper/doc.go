@@ -20,8 +20,8 @@
 //	head       {"format":1,"proof":{…},"uploaded":12}
 //
 // The proof is the newest entry as a [ledger.Proved]. It has the signed checkpoint and all changes of keys, so a reader
-// verifies it before it downloads any other layer. uploaded is the number of entries whose content the author has
-// uploaded. Only she reads it.
+// verifies it before it downloads any other layer. uploaded is the number of entries. Nobody needs it, because the tags
+// show which content the registry has.
 //
 // Readers download no manifest but the log's: at their first contact, and after HEAD has shown a new digest. Docker Hub
 // limits those downloads, but neither HEAD nor blobs. So a reader whose download gets a 429 asks for the blob with the

@@ -23,10 +23,9 @@ const maxBundleBytes = entriesPerLayer * (2 + ledger.MaxLeaf)
 
 // A Log is an author's log in a registry. Its head is verified. The ledger must verify its entries against that.
 type Log struct {
-	Author   ledger.AuthorID
-	Digest   digest.Digest // of the manifest
-	Head     *ledger.Proved
-	Uploaded uint64 // see [LogContent]; only the registry's word
+	Author ledger.AuthorID
+	Digest digest.Digest // of the manifest
+	Head   *ledger.Proved
 
 	checkpoint ledger.Checkpoint
 	entries    []image.Descriptor
@@ -88,7 +87,7 @@ func (l *Log) readHead(b []byte) (err error) {
 	if l.Head.Index+1 != l.checkpoint.Size {
 		return fmt.Errorf("it proves entry %d of %d", l.Head.Index, l.checkpoint.Size)
 	}
-	l.Author, l.Uploaded = l.Head.Author(), min(h.Uploaded, l.checkpoint.Size)
+	l.Author = l.Head.Author()
 	return nil
 }
 

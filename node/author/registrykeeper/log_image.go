@@ -30,10 +30,9 @@ type head struct {
 
 // LogContent is a state of an author's log.
 type LogContent struct {
-	Head     *ledger.Proved // the newest entry
-	Leaves   func(from, to uint64) ([][]byte, error)
-	Extras   []byte // nil if there are none
-	Uploaded uint64 // the number of entries whose content the registry has
+	Head   *ledger.Proved // the newest entry
+	Leaves func(from, to uint64) ([][]byte, error)
+	Extras []byte // nil if there are none
 }
 
 // LogImage returns the image of a log, and its full layers of entries, without their data. present has such layers
@@ -66,7 +65,7 @@ func LogImage(log LogContent, present []api.KeptBlob) (_ api.KeptImage, full []a
 	if total > maxLogBytes {
 		return api.KeptImage{}, nil, fmt.Errorf("%w: a registry keeps a log of at most %d bytes", ledger.ErrTooLarge, maxLogBytes)
 	}
-	encoded, err := json.Marshal(head{Format: format, Proof: log.Head.Encode(), Uploaded: log.Uploaded})
+	encoded, err := json.Marshal(head{Format: format, Proof: log.Head.Encode(), Uploaded: size})
 	return newImage(LogTag, present, append(added, BlobOf(encoded))), full, err
 }
 

@@ -41,7 +41,7 @@ func (a *author) push(size uint64, extras []byte, present []api.KeptBlob) (api.K
 	for ; a.size < size; a.size++ {
 		head = ledgertest.Append(a.t, a.ledger, a.id, ledgertest.Key(1), "app", fmt.Sprint(a.size), int(a.size))
 	}
-	img, full, err := LogImage(LogContent{Head: head, Leaves: a.leaves, Extras: extras, Uploaded: size - 1}, present)
+	img, full, err := LogImage(LogContent{Head: head, Leaves: a.leaves, Extras: extras}, present)
 	if err != nil {
 		a.t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func TestLogGrows(t *testing.T) {
 
 		a.reads = 0
 		log, err := openLog(t.Context(), img.Manifest, a.get)
-		if err != nil || log.Author != a.id || log.Uploaded != size-1 {
+		if err != nil || log.Author != a.id {
 			t.Fatalf("%d entries: got %+v, %v", size, log, err)
 		}
 		got, err := entriesFrom(t.Context(), log, before)

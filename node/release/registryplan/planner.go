@@ -133,10 +133,9 @@ func (p *Planner) current(ctx context.Context, namespace string) (state, registr
 			continue // the log has just grown
 		}
 		content := registrykeeper.LogContent{
-			Head:     newest,
-			Leaves:   func(from, to uint64) ([][]byte, error) { return p.deps.Ledger.Leaves(me, from, to) },
-			Extras:   p.deps.Syncer.ExtrasBeyondLog(me),
-			Uploaded: head.Size,
+			Head:   newest,
+			Leaves: func(from, to uint64) ([][]byte, error) { return p.deps.Ledger.Leaves(me, from, to) },
+			Extras: p.deps.Syncer.ExtrasBeyondLog(me),
 		}
 		return newState(namespace, head.Size, head.Root, content.Extras), content, nil
 	}

@@ -19,7 +19,6 @@ import (
 	"github.com/dockchains/dockchain/node"
 	"github.com/dockchains/dockchain/node/api"
 	"github.com/dockchains/dockchain/node/author/nameproof"
-	"github.com/dockchains/dockchain/node/author/registrykeeper"
 	"github.com/dockchains/dockchain/node/serve/guests"
 	"github.com/dockchains/dockchain/node/trust/claims"
 )
@@ -134,10 +133,12 @@ func (k KeptNamespace) Upload() {
 	for _, img := range missing.Images {
 		k.storeImage(img)
 	}
-	log, err := c.KeptLog(w.t.Context(), api.KeptLogRequest{Namespace: k.Name, Uploaded: missing.Uploaded})
+	log, err := c.KeptLog(w.t.Context(), api.KeptLogRequest{Namespace: k.Name})
 	w.must(err)
+	for _, img := range log.Before {
+		k.storeImage(img)
+	}
 	if log.Image != nil {
-		k.storeImage(registrykeeper.ManifestCopy(*log.Image))
 		k.storeImage(*log.Image)
 	}
 }

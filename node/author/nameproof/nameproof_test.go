@@ -21,8 +21,8 @@ var typedNames = map[string]string{
 	"https://github.com/Alice?tab=repositories": "github.com/alice", "https://github.com/orgs/acme": "github.com/acme",
 	"docker.io/alice/*": "docker.io/alice", "https://hub.docker.com/u/alice": "docker.io/alice", "index.docker.io/alice": "docker.io/alice",
 	"registry.gitlab.com/group/project": "registry.gitlab.com/group/project", "r.example:5000/team": "r.example:5000/team",
-	"public.ecr.aws/a1b2c3d4": "public.ecr.aws/a1b2c3d4",
-	"alice":                   "", "": "", "docker.io": "", "github.com": "", "github.com/alice/app": "", "hub.docker.com/r/alice/app": "", "10.0.0.1": "", "alice.example:8443": "", "alice@example.org": "",
+	"public.ecr.aws/a1b2": "public.ecr.aws/a1b2", "registry.gitlab.com/alice/app": "registry.gitlab.com/alice/app",
+	"alice": "", "": "", "docker.io": "", "github.com": "", "github.com/alice/app": "", "hub.docker.com/r/alice/app": "", "10.0.0.1": "", "alice.example:8443": "", "alice@example.org": "",
 }
 
 func TestParse(t *testing.T) {

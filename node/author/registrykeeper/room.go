@@ -66,8 +66,9 @@ func (r Room) Check(statements []ledger.Statement) error {
 		return fmt.Errorf("%w: your log is too large for a registry, which takes new entries up to %d MiB; "+
 			"use a node as your keeper, or none: dockchain config set keeper none", api.ErrBadRequest, maxOrdinaryBytes>>20)
 	}
-	return fmt.Errorf("%w: your log has reached the %d MiB that a registry takes, apart from revocations and changes of keys; "+
-		"to sign more, run dockchain config set keeper with a node or none, and then dockchain author claim %s",
+	return fmt.Errorf("%w: your log has reached the %d MiB that a registry takes, "+
+		"apart from revocations and changes of keys; to sign more, run dockchain config set keeper with a node or none, "+
+		"and then dockchain author claim %s",
 		api.ErrBadRequest, limit>>20, r.Keeper)
 }
 

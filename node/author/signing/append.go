@@ -79,8 +79,8 @@ func (signer *Signer) AppendAll(ctx context.Context, s *keeper.Session, all []*P
 	return nil
 }
 
-// CheckAll returns the error with which [Signer.AppendAll] would now refuse entries without a keeper. It changes neither
-// the log nor entries.
+// CheckAll returns the error with which [Signer.AppendAll] would now refuse entries without a keeper. It changes
+// neither the log nor entries.
 func (signer *Signer) CheckAll(ctx context.Context, entries []*Pending) error {
 	signer.appendMu.Lock()
 	defer signer.appendMu.Unlock()

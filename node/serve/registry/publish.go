@@ -119,8 +119,8 @@ func (r *Registry) publishRefusal(name string) error {
 	case r.isGatewayName(name):
 		return fmt.Errorf("%w; run dockchain publish IMAGE --as %s:TAG, or give this gateway a node as its keeper", err, name)
 	}
-	return fmt.Errorf("%w; run dockchain repo set %s --publish-on-push=false, push again, and run dockchain publish %[2]s:TAG",
-		err, name)
+	return fmt.Errorf("%w; run dockchain repo set %s --publish-on-push=false, push again, "+
+		"and run dockchain publish %[2]s:TAG", err, name)
 }
 
 // refuseUnpublishable returns an error if repo publishes on push, and no push can be published now. It spares clients

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
@@ -172,7 +174,58 @@ func TestRuleAsksOwnersKeeper(t *testing.T) {
 	})
 }
 
-// Once an address has spent its limit at Docker Hub, HEAD still shows that a log has changed, but GET fails.
+// Once an address has spent its limit at Docker Hub, every GET of a manifest fails. ECR Public allows one request for a
+// manifest each second.
+func TestReadersPassKeepersLimits(t *testing.T) {
+	for name, newLimit := range map[string]func() func(*http.Request) bool{
+		"spent": func() func(*http.Request) bool {
+			return func(req *http.Request) bool { return req.Method == http.MethodGet }
+		},
+		"each second": func() func(*http.Request) bool {
+			limit := rate.NewLimiter(1, 1)
+			return func(*http.Request) bool { return !limit.Allow() }
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sim.Run(t, func(t *sim.T) {
+				w := world.New(t)
+				alice := w.Registry.AddKeptNamespace("alice")
+				byLink, byAlias := w.Stranger(), w.Stranger()
+				for _, m := range []*world.Member{alice.Author, byLink, byAlias} {
+					w.Partition(m)
+				}
+				shown, err := alice.Author.API().Show(t.Context(), alice.Author.Publish("app:1", 500).Name)
+				if err != nil {
+					t.Fatal(err)
+				}
+				alice.Upload()
+				isLimited := newLimit()
+				w.Registry.Refuse("manifests", http.StatusTooManyRequests, func(req *http.Request) bool {
+					return strings.Contains(req.URL.Path, "/manifests/") && isLimited(req)
+				})
+				if _, err := fetch(t, byLink, shown.Magnet); err != nil {
+					t.Errorf("fetch of her link: %v", err)
+				}
+				if err := byAlias.API().SetAlias(t.Context(), api.Alias{Name: "alice", Author: alice.Name}); err != nil {
+					t.Errorf("alias add: %v", err)
+				}
+				if _, err := byAlias.API().Trust(t.Context(), api.TrustRequest{Name: "alice"}); err != nil {
+					t.Errorf("trust add: %v", err)
+				}
+
+				revoke(t, alice.Author, "me/app:1")
+				time.Sleep(keeperPause)
+				alice.Upload()
+				_, err = fetch(t, byLink, shown.Magnet)
+				wantError(t, "fetch of her link", err, api.ErrRejected, revocationReason)
+				_, err = fetch(t, byAlias, "alice/app:1")
+				wantError(t, "fetch by her alias", err, api.ErrRejected, revocationReason)
+			})
+		})
+	}
+}
+
+// HEAD shows that a log has changed, but neither its manifest nor the copy of that can be read.
 func TestChangedLogThatCannotBeRead(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		l := newNamespaceLab(t)
@@ -186,7 +239,7 @@ func TestChangedLogThatCannotBeRead(t *testing.T) {
 		l.Upload()
 		l.bob.Restart()
 		mend := l.registry.Refuse("GET of the log", http.StatusTooManyRequests, func(req *http.Request) bool {
-			return req.Method == http.MethodGet && strings.HasSuffix(req.URL.Path, "/manifests/log")
+			return req.Method == http.MethodGet && strings.Contains(req.URL.Path, "/dockchain/")
 		})
 		for _, target := range []string{"alice/app:1", "alice/app@" + got.Digest, got.Magnet, app.Name} {
 			_, err := l.bob.API().Verify(t.Context(), target, nil)

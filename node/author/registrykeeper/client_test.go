@@ -170,9 +170,10 @@ func TestReadsInARowPassLimits(t *testing.T) {
 	a := newAuthor(t)
 	log, _ := a.push(3, nil, nil)
 	proof := nameproof.NewImage(a.id)
+	proofImage := api.KeptImage{Tag: nameproof.Tag, Manifest: proof.Manifest}
 	for name, limit := range map[string]func() fault{"spent": spent, "each second": oneEachSecond} {
 		forBoth(t, name, func(t *testing.T, as func(Client) Client) {
-			_, c := newRegistry(limit(), ManifestCopy(log), log, api.KeptImage{Tag: nameproof.Tag, Manifest: proof.Manifest})
+			_, c := newRegistry(limit(), ManifestCopy(log), log, proofImage)
 			c = as(c)
 			for range 10 {
 				if got, _, err := c.OpenLog(t.Context(), namespace); err != nil || got.Author != a.id {

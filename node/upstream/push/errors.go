@@ -12,6 +12,8 @@ var (
 	errSilent = errors.New("the registry does not answer")
 	errCut    = errors.New("the connection broke")
 	errNoTLS  = errors.New("nodes check names only over TLS")
+
+	errPrivateAddress = errors.New("the registry points to another server at a private address")
 )
 
 // A statusError is an unexpected response from the registry or its token server.

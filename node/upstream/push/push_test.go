@@ -140,6 +140,12 @@ func TestLocations(t *testing.T) {
 			t.Errorf("Push = %v, want %v", err, errNoTLS)
 		}
 	})
+	run(t, "a private address is refused", func(t *testing.T, f *fake) {
+		f.relocate("https://127.0.0.1", "", noFault)
+		if err := f.open().Push(t.Context(), f.image(1, 1)); !errors.Is(err, errPrivateAddress) {
+			t.Errorf("Push = %v, want %v", err, errPrivateAddress)
+		}
+	})
 	run(t, "another host gets no token", func(t *testing.T, f *fake) {
 		f.setFault(func(kind string, w http.ResponseWriter, r *http.Request) bool {
 			switch {

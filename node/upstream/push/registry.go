@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptrace"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
@@ -20,6 +21,7 @@ import (
 	"github.com/dockchains/dockchain/node/upstream"
 	"github.com/dockchains/dockchain/node/upstream/authorretry"
 	"github.com/dockchains/dockchain/node/upstream/login"
+	"github.com/dockchains/dockchain/p2p/reach"
 )
 
 // maxAnswer limits how many bytes of a response's body are read.
@@ -137,6 +139,9 @@ func (r *registry) sendForToken(req *http.Request) (*http.Response, error) {
 // roundTrip sends req, and reads the response into memory. It fails with errSilent if the server neither takes more of
 // the request nor completes its response within timeout.
 func (r *registry) roundTrip(req *http.Request, timeout time.Duration) (*http.Response, error) {
+	if ip, err := netip.ParseAddr(req.URL.Hostname()); err == nil && reach.Of(ip) != reach.Public && !r.isOwn(req.URL) {
+		return nil, errPrivateAddress
+	}
 	ctx, cancel := context.WithCancelCause(req.Context())
 	defer cancel(nil)
 	timer := time.AfterFunc(timeout, func() { cancel(fmt.Errorf("%w within %s", errSilent, timeout)) })

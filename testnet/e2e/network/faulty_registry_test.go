@@ -4,18 +4,23 @@ package network
 
 import (
 	"bytes"
+	"io"
 	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/opencontainers/go-digest"
 
+	testnet "github.com/dockchains/dockchain/testnet/harness"
 	"github.com/dockchains/dockchain/testnet/internal/fixture"
 	"github.com/dockchains/dockchain/testnet/internal/tool"
 )
@@ -30,8 +35,14 @@ const (
 	lagging    registryFault = "lags"
 	corrupting registryFault = "sends wrong bytes"
 	killing    registryFault = "stores, and kills the command"
+	cutting    registryFault = "sends half an answer"
+	stalling   registryFault = "does not answer"
 )
 
+// stallLimit is how long a stall lasts. A command must give up earlier, unless it waits for a layer.
+const stallLimit = time.Minute
+
+// registryFaults are the faults of the model.
 var registryFaults = []registryFault{failing, limiting, hangingUp, lagging, corrupting, killing}
 
 // A faultyRegistry is a real docker-registry behind a token server, whose faults a test schedules.
@@ -40,10 +51,14 @@ type faultyRegistry struct {
 	dir  string
 	gate tokenGate
 
+	uploaded atomic.Int64 // bytes in the bodies of requests
+
 	mu          sync.Mutex
 	fault       registryFault
 	skip, count int    // the fault hits count requests after the next skip
 	kill        func() // see killing
+	hit         string // the last request that a scheduled fault has hit
+	rule        registryRule
 	logs        []string
 	requests    []string
 }
@@ -62,7 +77,31 @@ func (r *faultyRegistry) schedule(fault registryFault, skip, count int, kill fun
 	r.fault, r.skip, r.count, r.kill = fault, skip, count, kill
 }
 
-func (r *faultyRegistry) heal() { r.schedule("", 0, 0, nil) }
+// impose applies rule to all requests, until heal is called.
+func (r *faultyRegistry) impose(rule registryRule) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.rule = rule
+}
+
+func (r *faultyRegistry) heal() {
+	r.schedule("", 0, 0, nil)
+	r.impose(nil)
+}
+
+// lastHit returns the last request that a scheduled fault has hit, or "".
+func (r *faultyRegistry) lastHit() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.hit
+}
+
+// countRequests returns the number of requests since takeRequests, including those for tokens.
+func (r *faultyRegistry) countRequests() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.requests)
+}
 
 // takeRequests returns the requests since the last call, apart from those for tokens.
 func (r *faultyRegistry) takeRequests() []string {
@@ -83,16 +122,42 @@ func (r *faultyRegistry) faultOf(req *http.Request) (_ registryFault, previousLo
 		return "", "", nil
 	}
 	r.count--
+	r.hit = req.Method + " " + req.URL.Path
 	if len(r.logs) > 1 {
 		previousLog = r.logs[len(r.logs)-2]
 	}
 	return r.fault, previousLog, r.kill
 }
 
+// refusalOf returns the status with which the imposed rule refuses req, or 0.
+func (r *faultyRegistry) refusalOf(req *http.Request) int {
+	r.mu.Lock()
+	rule := r.rule
+	r.mu.Unlock()
+	if rule == nil {
+		return 0
+	}
+	return rule(req)
+}
+
 func (r *faultyRegistry) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	sent, err := io.ReadAll(req.Body)
+	if err != nil {
+		panic(http.ErrAbortHandler)
+	}
+	r.uploaded.Add(int64(len(sent)))
+	req.Body = io.NopCloser(bytes.NewReader(sent))
+
 	fault, previousLog, kill := r.faultOf(req)
+	refusal := r.refusalOf(req)
 	repository, isLog := strings.CutSuffix(req.URL.Path, "/manifests/log")
 	switch {
+	case refusal != 0:
+		refuse(w, req, refusal)
+		return
+	case fault == stalling:
+		r.stall(req)
+		panic(http.ErrAbortHandler)
 	case fault == failing:
 		http.Error(w, "<html>Bad Gateway</html>", http.StatusBadGateway)
 		return
@@ -115,8 +180,11 @@ func (r *faultyRegistry) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	case fault == killing && kill != nil:
 		kill()
 		fallthrough
-	case fault == hangingUp:
+	case fault == hangingUp, fault == cutting && len(body) == 0:
 		panic(http.ErrAbortHandler)
+	case fault == cutting: // the server closes the connection, because the body is shorter than its header says
+		res.Header().Set("Content-Length", strconv.Itoa(len(body)))
+		body = body[:len(body)/2]
 	case fault == corrupting && len(body) > 0:
 		body[len(body)/2] ^= 1
 	}
@@ -125,17 +193,58 @@ func (r *faultyRegistry) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	_, _ = w.Write(body)
 }
 
+// stall waits until the client gives up on req, or for stallLimit.
+func (r *faultyRegistry) stall(req *http.Request) {
+	select {
+	case <-req.Context().Done():
+	case <-time.After(stallLimit):
+		if !strings.Contains(req.URL.Path, "/blobs/") {
+			r.t.Errorf("after %v, the command still waits for %s %s", stallLimit, req.Method, req.URL.Path)
+		}
+	}
+}
+
 // collect deletes the untagged manifests, and the blobs that only they have.
 func (r *faultyRegistry) collect() {
 	tool.New(r.t, "docker-registry").Must("garbage-collect", "--delete-untagged", filepath.Join(r.dir, "registry.yml"))
 }
 
+// pathOf returns the path of a file in Alice's repository.
+func (r *faultyRegistry) pathOf(file string) string {
+	return filepath.Join(r.dir, "storage/docker/registry/v2/repositories/alice/dockchain", file)
+}
+
 // untag removes a tag from Alice's repository.
 func (r *faultyRegistry) untag(tag string) {
-	tags := filepath.Join(r.dir, "storage/docker/registry/v2/repositories/alice/dockchain/_manifests/tags")
-	if err := os.Rename(filepath.Join(tags, tag), filepath.Join(r.t.TempDir(), tag)); err != nil {
+	if err := os.Rename(r.pathOf("_manifests/tags/"+tag), filepath.Join(r.t.TempDir(), tag)); err != nil {
 		r.t.Fatal(err)
 	}
+}
+
+func releaseTag(img *testnet.Layout) string { return "r-" + img.Root.Digest.Encoded() }
+
+// deleteRelease removes the tag and the blobs of img from Alice's repository.
+func (r *faultyRegistry) deleteRelease(img *testnet.Layout) {
+	r.untag(releaseTag(img))
+	r.collect()
+}
+
+// hasRelease reports whether Alice's repository has the tag of img.
+func (r *faultyRegistry) hasRelease(img *testnet.Layout) bool {
+	_, err := os.Stat(r.pathOf("_manifests/tags/" + releaseTag(img)))
+	return err == nil
+}
+
+// deleteRepository deletes Alice's repository. Like the large registries, r answers 401 for it until a push creates it.
+func (r *faultyRegistry) deleteRepository() {
+	if err := os.RemoveAll(r.pathOf("")); err != nil {
+		r.t.Fatal(err)
+	}
+	r.impose(func(req *http.Request) int {
+		_, err := os.Stat(r.pathOf("_manifests"))
+		isGone := err != nil && strings.HasPrefix(req.URL.Path, "/v2/alice/dockchain/")
+		return statusIf(isGone && isAnonymous(req), http.StatusUnauthorized)
+	})
 }
 
 // damage changes the stored bytes of blob d.

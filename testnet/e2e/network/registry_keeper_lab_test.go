@@ -5,12 +5,14 @@ package network
 import (
 	"bytes"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/dockchains/dockchain/node/api"
 	testnet "github.com/dockchains/dockchain/testnet/harness"
@@ -20,9 +22,18 @@ import (
 const (
 	keeperHost      = "hub.example"
 	keeperNamespace = keeperHost + "/alice"
+	// nextHost is where Alice moves. The same registry serves it, so one schedule of faults covers both hosts.
+	nextHost      = "next.example"
+	nextNamespace = nextHost + "/moved"
+
+	claimLine = "dockchain author claim " + keeperNamespace
 )
 
-var magnetPattern = regexp.MustCompile(`magnet:\S+`)
+var (
+	magnetPattern = regexp.MustCompile(`magnet:\S+`)
+	// claimPattern matches the command that hints and warnings name as a remedy.
+	claimPattern = regexp.MustCompile(`dockchain author claim [a-z.]+/[a-z]+( --end)?`)
+)
 
 // A keeperLab has a registry in which Alice has claimed a namespace. She runs no node, so strangers never reach her.
 type keeperLab struct {
@@ -40,9 +51,19 @@ type laptop struct {
 
 func newKeeperLab(t *testing.T) *keeperLab {
 	t.Helper()
+	l := newUnclaimedLab(t)
+	l.alice.types(claimLine, 0)
+	return l
+}
+
+// newUnclaimedLab returns the lab before her claim.
+func newUnclaimedLab(t *testing.T) *keeperLab {
+	t.Helper()
 	l := &keeperLab{hostLab: newWebLab(t), registry: newFaultyRegistry(t)}
-	l.web.Handle(keeperHost, l.registry)
-	l.dns.Set(keeperHost, l.servers.Addr)
+	for _, host := range []string{keeperHost, nextHost} {
+		l.web.Handle(host, l.registry)
+		l.dns.Set(host, l.servers.Addr)
+	}
 	l.logIn()
 	l.alice = l.laptop()
 	out, err := l.alice.command("dockchain author create -o name").Output()
@@ -50,12 +71,12 @@ func newKeeperLab(t *testing.T) *keeperLab {
 		t.Fatal(err)
 	}
 	l.id = strings.TrimSpace(string(out))
-	l.alice.types("dockchain author claim "+keeperNamespace, 0)
 	return l
 }
 
 func (l *keeperLab) logIn() {
-	l.write("config.json", `{"auths":{"`+keeperHost+`":{"auth":"`+base64.StdEncoding.EncodeToString([]byte("alice:secret"))+`"}}}`)
+	login := `{"auth":"` + base64.StdEncoding.EncodeToString([]byte("alice:secret")) + `"}`
+	l.write("config.json", `{"auths":{"`+keeperHost+`":`+login+`,"`+nextHost+`":`+login+`}}`)
 }
 
 func (l *keeperLab) laptop() laptop {
@@ -86,6 +107,8 @@ func (m laptop) run(line string, started func(*exec.Cmd)) (out string, code int)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+	hung := time.AfterFunc(testnet.Patience, func() { _ = cmd.Process.Kill() })
+	defer hung.Stop()
 	if started != nil {
 		started(cmd)
 	}
@@ -102,6 +125,59 @@ func (m laptop) publishKept(img *testnet.Layout, tag string) string {
 		m.lab.t.Fatal("the release is not kept")
 	}
 	return magnetPattern.FindString(out)
+}
+
+func (m laptop) setKeeper(namespace string) {
+	m.lab.t.Helper()
+	m.types("dockchain config set keeper docker://"+namespace, 0)
+}
+
+// restoreLacking types the remedy, if the output of a command that has succeeded says that the registry lacks releases.
+func (m laptop) restoreLacking(out string) {
+	m.lab.t.Helper()
+	_, warning, isLacking := strings.Cut(out, "lacks")
+	if !isLacking {
+		return
+	}
+	remedy := claimPattern.FindString(warning)
+	if remedy == "" {
+		m.lab.t.Fatal("the warning about missing releases names no remedy")
+	}
+	m.types(remedy, 0)
+}
+
+// ownLog returns the state of the log on m.
+func (m laptop) ownLog() (log api.Log) {
+	m.lab.t.Helper()
+	out, err := m.command("dockchain ledger log me -o json").Output()
+	if err == nil {
+		err = json.Unmarshal(out, &log)
+	}
+	if err != nil {
+		m.lab.t.Fatalf("reading her log: %v", err)
+	}
+	return log
+}
+
+// stranger returns a new node that knows Alice only by her namespace, and checks that it gets the whole log of m.
+func (l *keeperLab) stranger(namespace string, m laptop) hostUser {
+	l.t.Helper()
+	u := l.user()
+	u.types("dockchain alias add alice "+namespace, 0, l.id)
+	got, want := u.logOf(l.id), m.ownLog()
+	if got.Root != want.Root || got.Frozen != "" {
+		l.t.Fatalf("a stranger gets %d entries from %s, want her %d; frozen: %q", got.Size, namespace, want.Size, got.Frozen)
+	}
+	return u
+}
+
+// gets checks that u can fetch target, and that it is img.
+func (u hostUser) gets(target string, img *testnet.Layout) {
+	u.lab.t.Helper()
+	got, err := u.Fetch(u.lab.t.Context(), api.FetchRequest{Target: target, Timeout: time.Minute}, nil)
+	if err != nil || !got.Verdict.Accepted || got.Digest != img.Root.Digest.String() {
+		u.lab.t.Fatalf("Fetch(%q) = %q, %v; want %s", target, got.Digest, err, img.Root.Digest)
+	}
 }
 
 // logOf returns all of author's log that u has, or an empty one.

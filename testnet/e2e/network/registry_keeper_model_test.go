@@ -17,7 +17,8 @@ import (
 )
 
 // An author publishes, revokes and rotates, while she is killed and her registry misbehaves. After exit code 0, a reader
-// who never meets her has what she has signed. Nobody accepts a release whose revocation he has, and her log never forks.
+// who never meets her has what she has signed. If the command names earlier releases that the registry lacks, she first
+// types its remedy. Nobody accepts a release whose revocation he has, and her log never forks.
 func TestRegistryKeeperAgreesWithModel(t *testing.T) {
 	t.Parallel()
 	if !fixture.EnterSandbox(t, sandbox.Sid) {
@@ -124,7 +125,6 @@ func (m *keeperModel) publish() {
 
 // sign types a signing command, mostly with a fault.
 func (m *keeperModel) sign(line string) (out string, isKept bool) {
-	defer m.registry.heal()
 	kind, fault := m.random.IntN(8), registryFaults[m.random.IntN(len(registryFaults))]
 	skip, count := m.random.IntN(30), 1+m.random.IntN(8)
 	delay := time.Duration(m.random.IntN(600)) * time.Millisecond
@@ -140,9 +140,13 @@ func (m *keeperModel) sign(line string) (out string, isKept bool) {
 			m.registry.schedule(fault, skip, count, kill)
 		}
 	})
+	m.registry.heal()
 	m.isKept = code == 0
 	if isUnsigned := code == 10; kind < 3 && code != 0 && !isUnsigned { // a killed command may not have signed a release
 		m.t.Fatal("the command fails without a fault")
+	}
+	if m.isKept {
+		m.alice.restoreLacking(out)
 	}
 	return out, m.isKept
 }

@@ -46,7 +46,7 @@ func proveNamespace(ctx context.Context, g *global, o claimOptions, namespace st
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("pushing %s: %w", place, err)
+		return &nameError{fmt.Errorf("pushing %s: %w", place, err), "nothing was signed; repeat the command"}
 	}
 	if pushed {
 		g.ui.note("pushed %s", place)

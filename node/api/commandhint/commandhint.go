@@ -10,15 +10,13 @@ import (
 	"github.com/dockchains/dockchain/internal/lazyregexp"
 )
 
-// networkCommands are the commands whose result depends on --network. A test in cmd/dockchain checks the list.
-const networkCommands = `accept|alias|attest|author|block|diff|disclose|doctor|endorse|fetch|fetches|gc|images|index|` +
-	`judgement|ledger|load|network invite|network rm|news|open|peers|pin|preheat|publish|pulls|rebuild|repo|restore|` +
-	`revoke|rm|save|search|share|show|standing|stats|status|talk|transfer|trust|unblock|unpin|unshare|verify|vouch`
-
 var (
-	// commandRegexp matches the start of a command, with its name as the group. It also matches quoted text, which may
-	// be a peer's or an argument, and so stays as it is.
-	commandRegexp = lazyregexp.New(`"(?:[^"\\]|\\.)*"|(?:^|[\s(])dockchain (?:--home \S+ )?(` + networkCommands + `)\b`)
+	// commandRegexp matches the start of a command whose result depends on --network, with its name as the group. A test in
+	// cmd/dockchain checks the list. It also matches quoted text, which may be a peer's or an argument, and so stays as it is.
+	commandRegexp = lazyregexp.New(`"(?:[^"\\]|\\.)*"|(?:^|[\s(])dockchain (?:--home \S+ )?(` +
+		`accept|alias|attest|author|block|diff|disclose|doctor|endorse|fetch|fetches|gc|images|index|` +
+		`judgement|ledger|load|network invite|network rm|news|open|peers|pin|preheat|publish|pulls|rebuild|repo|restore|` +
+		`revoke|rm|save|search|share|show|standing|stats|status|talk|transfer|trust|unblock|unpin|unshare|verify|vouch)\b`)
 	// endRegexp matches text that cannot belong to the command before it.
 	endRegexp = lazyregexp.New(`[;.,] | dockchain `)
 	// exemptRegexp matches a command that needs no network, or has chosen one.

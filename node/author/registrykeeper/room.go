@@ -20,7 +20,7 @@ const (
 	// entryOverhead is more than an entry's signature and framing add to a layer.
 	entryOverhead = 512
 	// measuredKey is the database key of a [measured].
-	measuredKey = "own-log-size"
+	measuredKey = "log-size"
 )
 
 // Room decides whether an author's own log may grow, given that readers take at most maxLogBytes from a registry.

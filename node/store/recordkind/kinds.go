@@ -110,7 +110,7 @@ var kinds = []Kind{
 	{"storage/stick-holders", "which sticks need the pinned digests", Restricts},
 	{"storage/own-known-head", "the newest known head of your log", Restricts},
 	{"storage/own-unanswered", "entries that your keeper may have appended", Restricts},
-	{"storage/own-log-size", "the compressed size of your log", Disposable | NoBackup},
+	{"storage/log-size", "the compressed size of your log", Disposable | NoBackup},
 	{"storage/journal", "the identity of the journal", Restricts},
 	{"storage/confirmed/", "releases that your keeper has confirmed", Disposable},
 	{"storage/readme-copy/", "READMEs that you signed", 0},

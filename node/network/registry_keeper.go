@@ -29,7 +29,6 @@ func (n *Network) buildPlanner() error {
 		Inventory: n.Inventory,
 		Documents: n.Documents,
 		Stages:    n.Stages,
-		Blobs:     n.Blobs,
 		Gates:     n.Gates,
 		Keeper:    func() string { return n.keeperInLinks(n.Me.ID) },
 	}, n.log)

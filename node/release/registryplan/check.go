@@ -25,7 +25,7 @@ func (p *Planner) Check(ctx context.Context, req api.KeeperCheckRequest) (api.Ke
 		return api.KeeperCheck{}, err
 	}
 	result := api.KeeperCheck{Current: ours.equals(theirs)}
-	listed, err := p.tags(ctx, req.Namespace)
+	listed, err := p.tags(ctx, theirs)
 	if err != nil {
 		result.Unlisted = err.Error()
 	}

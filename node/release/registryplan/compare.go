@@ -40,10 +40,11 @@ func (s tagSet) hasAll(tags []string) bool {
 	return !slices.ContainsFunc(tags, func(tag string) bool { return !s[tag] })
 }
 
-// tags lists the tags at namespace. A missing repository has none.
-func (p *Planner) tags(ctx context.Context, namespace string) (tagSet, error) {
-	all, err := p.deps.Client.Tags(ctx, namespace)
-	if err != nil && !errors.Is(err, api.ErrRegistryNotFound) {
+// tags lists the tags of the registry whose log is theirs. A 404 means that it has none only if it has no log either.
+func (p *Planner) tags(ctx context.Context, theirs state) (tagSet, error) {
+	all, err := p.deps.Client.Tags(ctx, theirs.Namespace)
+	isMissing := theirs.Size == 0 && errors.Is(err, api.ErrRegistryNotFound)
+	if err != nil && !isMissing {
 		return nil, err
 	}
 	set := tagSet{}

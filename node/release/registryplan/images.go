@@ -15,6 +15,7 @@ import (
 	"github.com/dockchains/dockchain/node/author/registrykeeper"
 	"github.com/dockchains/dockchain/node/image"
 	"github.com/dockchains/dockchain/node/release/documents"
+	"github.com/dockchains/dockchain/node/traffic/access"
 )
 
 // imagesPerList is the number of images after which a list ends. It keeps a list with the largest documents below the
@@ -72,7 +73,7 @@ func (p *Planner) plan(ctx context.Context, req api.MissingUploadsRequest, list 
 		if former, err = p.read(ctx, req.Former); err != nil {
 			return err
 		}
-		if p.rest.atFormer, err = p.tags(ctx, req.Former); err != nil {
+		if p.rest.atFormer, err = p.tags(ctx, former); err != nil {
 			return err
 		}
 	}
@@ -104,18 +105,20 @@ func (p *Planner) plan(ctx context.Context, req api.MissingUploadsRequest, list 
 	case req.Former != "":
 		firstNew = former.Size
 	}
-	p.rest.needs, err = p.wanted(ctx, req, firstNew, ours.Size)
+	p.rest.needs, err = p.wanted(ctx, req, theirs, firstNew, ours.Size)
 	return err
 }
 
 // wanted returns what to upload of a log with size entries: the range of req, all that the former keeper has, and the
 // entries from firstNew on. It leaves out a new image with a revoked name, which the author may have deleted for good.
-func (p *Planner) wanted(ctx context.Context, req api.MissingUploadsRequest, firstNew, size uint64) ([]*need, error) {
+func (p *Planner) wanted(
+	ctx context.Context, req api.MissingUploadsRequest, theirs state, firstNew, size uint64,
+) ([]*need, error) {
 	isInRange := func(e *ledger.Entry) bool { return req.From <= e.Index && e.Index < req.To }
 	if firstNew == size && req.Former == "" {
 		return p.compare(req.From, min(req.To, size), nil, isInRange)
 	}
-	listed, err := p.tags(ctx, req.Namespace)
+	listed, err := p.tags(ctx, theirs)
 	if err != nil { // pushing what the registry has only costs requests
 		p.log.Debug("cannot list the tags of your keeper", "err", err)
 	}
@@ -203,7 +206,8 @@ func (p *Planner) OpenBlob(ctx context.Context, d digest.Digest) (io.ReadCloser,
 	from, wasOffered := p.offeredBlobs.Get(d)
 	switch {
 	case p.deps.Stages.has(d):
-		return p.deps.Blobs.Open(d)
+		isStaged := func(context.Context, digest.Digest) bool { return true }
+		return p.deps.Gates.GateTo(isStaged).Open(ctx, access.As(access.Guest), "", d)
 	case from.namespace != "":
 		return p.deps.Client.OpenBlob(ctx, from.namespace, d, 0, from.size)
 	case wasOffered, p.deps.Keeper() != "" && !p.deps.Catalog.IsPrivate():

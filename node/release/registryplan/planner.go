@@ -38,7 +38,6 @@ import (
 	"github.com/dockchains/dockchain/node/release/documents"
 	"github.com/dockchains/dockchain/node/release/seed"
 	"github.com/dockchains/dockchain/node/store"
-	"github.com/dockchains/dockchain/node/store/blobs"
 )
 
 // maxOffered limits the blobs and tags that are remembered as listed.
@@ -57,7 +56,6 @@ type Deps struct {
 	Inventory *seed.Inventory
 	Documents *documents.Service
 	Stages    *Stages
-	Blobs     *blobs.Store
 	Gates     *seed.Gates
 	// Keeper returns the namespace that the author's log names and claims, or "".
 	Keeper func() string
@@ -173,7 +171,8 @@ func (p *Planner) read(ctx context.Context, namespace string) (state, error) {
 			return state{}, err
 		}
 	}
-	p.setLog(namespace, s)
+	s.Namespace = namespace
+	p.setLog(s)
 	return s, nil
 }
 

@@ -62,12 +62,11 @@ func (p *Planner) lastState() state {
 	return p.last
 }
 
-// setLog saves s as the log at namespace, and keeps the last comparison as far as s reaches. The caller holds reading.
-func (p *Planner) setLog(namespace string, s state) {
-	if last := p.lastState(); last.Namespace == namespace {
+// setLog saves s, and keeps the last comparison as far as s reaches. The caller holds reading.
+func (p *Planner) setLog(s state) {
+	if last := p.lastState(); last.Namespace == s.Namespace {
 		s.Compared, s.Lacking = min(last.Compared, s.Size), last.Lacking
 	}
-	s.Namespace = namespace
 	p.save(s)
 }
 

@@ -1,6 +1,7 @@
 package released_test
 
 import (
+	"encoding/json"
 	"errors"
 	"net"
 	"net/http"
@@ -122,6 +123,16 @@ func serveReleasedRegistry(t *testing.T) releasedRegistry {
 	})
 	mux.HandleFunc(repository+"/blobs/{digest}", func(w http.ResponseWriter, req *http.Request) {
 		r.serveBlob(w, req, digest.Digest(req.PathValue("digest")), "application/octet-stream")
+	})
+	mux.HandleFunc(repository+"/tags/list", func(w http.ResponseWriter, _ *http.Request) {
+		var list struct {
+			Tags []string `json:"tags"`
+		}
+		files, _ := os.ReadDir(filepath.Join(r.dir, "registry", "tags")) // the tests miss the tags
+		for _, f := range files {
+			list.Tags = append(list.Tags, f.Name())
+		}
+		_ = json.NewEncoder(w).Encode(list)
 	})
 	r.web.Handle(host, mux)
 	return r

@@ -24,7 +24,7 @@ var confined = []struct {
 	{"github.com/moby/", []string{"node/transport/engine"}, []string{"github.com/moby/sys/mountinfo"}},
 	{"github.com/docker/", []string{"node/transport/engine"}, nil},
 	{"github.com/google/go-containerregistry", []string{
-		"node/transport", "node/upstream/push", "cmd/release", "testnet/internal", "testnet/bench",
+		"node/transport", "cmd/release", "testnet/internal", "testnet/bench",
 	}, nil},
 	{"github.com/spf13/", []string{"cmd"}, nil},
 	{"github.com/vbauerster/mpb", []string{"cmd"}, nil},

@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"log/slog"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -71,8 +72,9 @@ func TestLinksAreAlike(t *testing.T) {
 		}
 		defer alone.Close()
 		shown, err = alone.Primary().Actions.Images.Show(ctx, pub.Ref)
-		if err != nil || shown.Magnet != pub.Magnet {
-			t.Errorf("without its node show gives %s, %v, want %s", shown.Magnet, err, pub.Magnet)
+		want := regexp.MustCompile(`&x\.(pe|dc)=[^&]*`).ReplaceAllString(pub.Magnet, "") // without this machine's addresses
+		if err != nil || shown.Magnet != want {
+			t.Errorf("without its node show gives %s, %v, want %s", shown.Magnet, err, want)
 		}
 	})
 }

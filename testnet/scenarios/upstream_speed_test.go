@@ -16,8 +16,8 @@ import (
 	"github.com/dockchains/dockchain/testnet/internal/sim"
 )
 
-// A slow stranger who released a registry's image does not hold up its pull, and the site still takes one copy.
-func TestSlowStranger(t *testing.T) {
+// A slow author who released a registry's image does not hold up its pull, and the site still takes one copy.
+func TestSlowAuthor(t *testing.T) {
 	sim.Run(t, func(t *sim.T) {
 		const size = 12 << 20
 		o := fixture.NewOrigin(t)
@@ -33,6 +33,7 @@ func TestSlowStranger(t *testing.T) {
 		var pullers []fixture.Puller
 		for _, n := range nodes.Nodes()[1:] {
 			n.AwaitSearch("app", pub.Digest)
+			fixture.SetAlias(t, n, nodes.Node(0), "alice")
 			p := fixture.NewPuller(t, n)
 			p.Pull(name + ":1.0")
 			pullers = append(pullers, p)

@@ -392,4 +392,4 @@ func (f fakeNet) Request(_ context.Context, to peer.ID, _ string, b []byte) ([]b
 // fakeFetcher downloads the images of a testNode and records each attempt.
 func (s fakeSeeder) SeekableCopies() map[digest.Digest]digest.Digest { return s.n.seekableCopies }
 
-func (*fakeMirror) UsesStrangers(upstream.Ref, error) bool { return false }
+func (fakeMirror) UsesStrangers(upstream.Ref, error) bool { return false }

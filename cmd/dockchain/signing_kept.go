@@ -103,14 +103,15 @@ func (g *global) reportKept(ctx context.Context, c *api.Client, signed api.Keepe
 		g.warn("%s has the revocation, but your log is frozen: %s. Run dockchain author recover", r.namespace, me.Frozen)
 		return nil
 	case me.Frozen != "":
-		return fmt.Errorf("it is signed, but readers refuse it: %w: %s", api.ErrOwnFrozen, me.Frozen)
+		return fmt.Errorf("readers refuse your newest entries: %w: %s", api.ErrOwnFrozen, me.Frozen)
 	case err != nil || authorErr != nil:
 		return notKeptError(ctx, r.namespace, cmp.Or(err, authorErr))
 	}
 	if check.Unlisted != "" {
 		g.warn("it is unknown whether %s still has your earlier releases: %s", r.namespace, oneLine(check.Unlisted))
 	}
-	if lacks := health.RegistryLacks(r.namespace, check.Lacking); lacks != nil {
+	lacks := cmp.Or(health.RegistryLacks(r.namespace, check.Lacking), health.RegistryLacksDocuments(r.namespace, check.LackingDocuments))
+	if lacks != nil {
 		g.warn("%s; %s", lacks.Text, lacks.Fix)
 	}
 	refusal, isRestoring := r.refusal, r.isRestoring

@@ -66,7 +66,7 @@ func (g *global) prepareRegistry(ctx context.Context, c *api.Client) error {
 		return err
 	}
 	if err := answers[r.named].err; err != nil && r.named != r.namespace && !s.isUrgent() {
-		return unsignedError(r.formerError(fmt.Errorf("your former keeper may have newer entries: %v", err)))
+		return unsignedError(r.formerError(fmt.Errorf("your former keeper may have newer entries: %v", err), ""))
 	}
 	if r.isMoving() && s.isUrgent() { // a move may take long, and readers ask the registry that the log names
 		r.namespace, r.isClaimed = r.named, true
@@ -125,7 +125,8 @@ func (g *global) catchUp(ctx context.Context, c *api.Client) error {
 		r.refusal, err = u.content(ctx, req, list)
 	}
 	if failure := cmp.Or(err, r.refusal); failure != nil && r.isMoving() {
-		return r.formerError(fmt.Errorf("your releases could not be copied from %s to %s: %w", r.named, r.namespace, failure))
+		cause := fmt.Errorf("your releases could not be copied from %s to %s: %w", r.named, r.namespace, failure)
+		return r.formerError(cause, loginHint(r.namespace, failure)+"if a registry keeps refusing one release, revoke that, and ")
 	}
 	if err != nil {
 		return &nameError{
@@ -136,12 +137,12 @@ func (g *global) catchUp(ctx context.Context, c *api.Client) error {
 	return nil
 }
 
-// formerError returns the error of a command that cannot leave the registry that the log names.
-func (r *registryKeeper) formerError(cause error) error {
+// formerError returns the error of a command that cannot leave the registry that the log names. remedy begins the hint.
+func (r *registryKeeper) formerError(cause error, remedy string) error {
 	return &nameError{
 		cause,
-		loginHint(r.namespace, cause) + "try again later. To give up what only " + r.named +
-			" has, run dockchain author claim " + r.named + " --end on the machine that has signed last",
+		remedy + "try again later. If " + r.named + " is gone for good, run dockchain author claim " + r.named +
+			" --end on the machine that has signed last. Your old links then need a peer",
 	}
 }
 

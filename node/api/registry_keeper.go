@@ -33,7 +33,7 @@ type MissingUploadsRequest struct {
 	From uint64 `json:"from,omitempty"`
 	To   uint64 `json:"to,omitempty"`
 	// Only is "new" to leave out the images that the registry has refused or deleted, or "log" to list no other images
-	// than those of the range. Without it, only images with a revoked name are left out.
+	// than those of the range. Without it, a deleted image is left out only if it has a revoked name.
 	Only string `json:"only,omitempty"`
 	// Former is the keeper from which you move. Its images are listed too, and the node passes on their files.
 	Former string `json:"former,omitempty"`
@@ -117,9 +117,11 @@ type KeeperCheckRequest struct {
 //
 // See [Client.CheckKeeper].
 type KeeperCheck struct {
-	Current  bool                    `json:"current"` // the registry has your whole log
-	Lacking  []health.LackingRelease `json:"lacking,omitempty"`
-	Unlisted string                  `json:"unlisted,omitempty"` // why it is unknown which releases the registry lacks
+	Current bool                    `json:"current"` // the registry has your whole log
+	Lacking []health.LackingRelease `json:"lacking,omitempty"`
+	// LackingDocuments counts the READMEs and file indexes that the registry lacks, and this node has.
+	LackingDocuments int    `json:"lacking_documents,omitempty"`
+	Unlisted         string `json:"unlisted,omitempty"` // why it is unknown which releases the registry lacks
 }
 
 // KeptBlobParams names a file of a release.

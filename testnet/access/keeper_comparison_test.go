@@ -1,6 +1,7 @@
 package access
 
 import (
+	"net/http"
 	"slices"
 	"testing"
 
@@ -22,7 +23,8 @@ func TestKeeperIsComparedWithLog(t *testing.T) {
 		for _, img := range []*world.Image{deleted, leaked} {
 			l.registry.DeleteTag("alice/dockchain:" + registrykeeper.ReleaseTag(img.Root.Digest))
 		}
-		l.Author.Publish("app:new", 500)
+		l.Author.PublishImage("app:next", l.Author.Publish("app:new", 500).Layout)
+		revoke(t, l.Author, "me/app:next") // it was never uploaded, so it was not deleted on purpose
 
 		for only, want := range map[string][]string{
 			api.OnlyLog: nil,
@@ -46,6 +48,14 @@ func TestKeeperIsComparedWithLog(t *testing.T) {
 		}
 		if _, err := c.CheckKeeper(t.Context(), api.KeeperCheckRequest{Namespace: l.Name, Image: deleted.Root.Digest}); err == nil {
 			t.Error("a deleted release counts as kept")
+		}
+
+		l.registry.Intercept("is behind a misrouted proxy", func(w http.ResponseWriter, req *http.Request) bool {
+			http.NotFound(w, req)
+			return true
+		})
+		if _, err := c.MissingUploads(t.Context(), api.MissingUploadsRequest{Namespace: l.Name}); err == nil {
+			t.Error("a proxy's 404 counts as an empty registry")
 		}
 	})
 }

@@ -30,6 +30,8 @@ func checkRegistryKeeper(ctx context.Context, p *Patient) []Line {
 		return warn(keeperCheck, "cannot list the releases at your keeper "+namespace, check.Unlisted, "try again later")
 	case len(check.Lacking) > 0:
 		return problemLines(keeperCheck, health.RegistryLacks(namespace, check.Lacking))
+	case check.LackingDocuments > 0:
+		return problemLines(keeperCheck, health.RegistryLacksDocuments(namespace, check.LackingDocuments))
 	}
 	return ok(keeperCheck, namespace+" has your log and your valid releases")
 }

@@ -97,6 +97,18 @@ func RegistryLacks(namespace string, lacking []LackingRelease) *Problem {
 	}
 }
 
+// RegistryLacksDocuments is [RegistryLacks] for n READMEs and file indexes.
+func RegistryLacksDocuments(namespace string, n int) *Problem {
+	if n == 0 {
+		return nil
+	}
+	return &Problem{
+		Text:  fmt.Sprintf("your keeper %s lacks %d of your READMEs and file indexes", namespace, n),
+		Cause: "the registry has deleted or refused them",
+		Fix:   "run dockchain author claim " + namespace,
+	}
+}
+
 // RegistryBehind is the problem of an author whose keeper, the registry namespace, may lack her newest entries.
 func RegistryBehind(namespace string) *Problem {
 	return &Problem{

@@ -42,6 +42,10 @@ func (c Client) readManifest(ctx context.Context, q manifestQuery) ([]byte, dige
 	request := "GET of the tag " + q.ref.Tag
 	get := func() ([]byte, error) {
 		_, manifest, err := c.sender().Manifest(upstream.Promptly(ctx), q.ref)
+		isForeign := errors.Is(err, api.ErrRegistryNotFound) && response.Of(err).Form != response.JSON
+		if isForeign && c.isAuthors { // a misrouted proxy must not pass for an empty registry, or she may fork her log
+			return nil, fmt.Errorf("%w: its 404 is not a registry's: %v", api.ErrRegistryUnreachable, err)
+		}
 		return manifest, err
 	}
 	manifest, err := get()

@@ -43,7 +43,14 @@ func (p *Planner) Check(ctx context.Context, req api.KeeperCheckRequest) (api.Ke
 		return result, nil
 	}
 	for _, n := range needs {
-		if n.isRequired || n.entry.Release == nil || p.hasJustArrived(ctx, req.Namespace, n) {
+		isCommands := n.isRequired || (req.From > 0 && n.entry.Index >= req.From)
+		if isCommands || p.hasJustArrived(ctx, req.Namespace, n) {
+			continue
+		}
+		if n.entry.Release == nil {
+			if p.deps.Documents.Served(ctx, n.entry) != nil {
+				result.LackingDocuments++
+			}
 			continue
 		}
 		_, isServed := p.servedMap(ctx, n.entry.Release)

@@ -98,8 +98,6 @@ func (p *Planner) plan(ctx context.Context, req api.MissingUploadsRequest, list 
 	}
 	firstNew := theirs.Size
 	switch isDeleted := theirs.Size == 0 && req.Namespace == p.deps.Keeper(); {
-	case req.Only == "":
-		firstNew = 0
 	case req.Only == api.OnlyLog, isDeleted:
 		firstNew = ours.Size
 	case req.Former != "":
@@ -110,12 +108,14 @@ func (p *Planner) plan(ctx context.Context, req api.MissingUploadsRequest, list 
 }
 
 // wanted returns what to upload of a log with size entries: the range of req, all that the former keeper has, and the
-// entries from firstNew on. It leaves out a new image with a revoked name, which the author may have deleted for good.
+// entries from firstNew on. Without req.Only it adds the earlier ones, except for images with a revoked name, which the
+// author may have deleted for good.
 func (p *Planner) wanted(
 	ctx context.Context, req api.MissingUploadsRequest, theirs state, firstNew, size uint64,
 ) ([]*need, error) {
 	isInRange := func(e *ledger.Entry) bool { return req.From <= e.Index && e.Index < req.To }
-	if firstNew == size && req.Former == "" {
+	restores := req.Only == ""
+	if firstNew == size && req.Former == "" && !restores {
 		return p.compare(req.From, min(req.To, size), nil, isInRange)
 	}
 	listed, err := p.tags(ctx, theirs)
@@ -124,8 +124,8 @@ func (p *Planner) wanted(
 	}
 	needs, err := p.compare(0, size, listed, isInRange)
 	return slices.DeleteFunc(needs, func(n *need) bool {
-		isNew := n.entry.Index >= firstNew && !n.hasRevokedName
-		return !n.isRequired && !isNew && !p.rest.atFormer.hasAll(n.tags)
+		isDue := n.isRequired || n.entry.Index >= firstNew || (restores && !n.hasRevokedName)
+		return !isDue && !p.rest.atFormer.hasAll(n.tags)
 	}), err
 }
 
@@ -154,6 +154,7 @@ func (p *Planner) add(ctx context.Context, list *api.MissingUploads, n *need) (e
 			document, err = p.deps.Client.Document(ctx, p.rest.former, want.Digest, want.Size)
 		}
 		if document != nil {
+			p.offeredTags.Set(n.tags[0], struct{}{})
 			list.Images = append(list.Images, registrykeeper.DocumentImage(document))
 		}
 		return err

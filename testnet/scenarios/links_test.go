@@ -72,7 +72,7 @@ func TestLinksAreAlike(t *testing.T) {
 		}
 		defer alone.Close()
 		shown, err = alone.Primary().Actions.Images.Show(ctx, pub.Ref)
-		want := regexp.MustCompile(`&x\.(pe|dc)=[^&]*`).ReplaceAllString(pub.Magnet, "") // without this machine's addresses
+		want := regexp.MustCompile(`&(x\.pe|x\.dc|tr)=[^&]*`).ReplaceAllString(pub.Magnet, "") // without this machine's addresses
 		if err != nil || shown.Magnet != want {
 			t.Errorf("without its node show gives %s, %v, want %s", shown.Magnet, err, want)
 		}

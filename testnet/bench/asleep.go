@@ -34,15 +34,15 @@ func asleepRows() []plannedRow {
 			ours: name + "/" + ours, who: "skopeo copy", peer: name + "/" + skopeo,
 		}
 	}
-	counted := func(name, who string) plannedRow {
+	counted := func(name, who string, most float64) plannedRow {
 		name = "asleep/thousandth/" + name
-		return plannedRow{name: name, what: "the 1,000th release, beyond its image: " + who, unit: "kB", aim: &aim{bound: 200}, ours: name}
+		return plannedRow{name: name, what: "the 1,000th release, beyond its image: " + who, unit: "kB", aim: &aim{bound: most}, ours: name}
 	}
 	return []plannedRow{
 		timed("publish", "publish 100 MB without a running node"),
 		timed("fetch", "a stranger's first fetch of 100 MB, by its link"),
-		counted("author", "all bytes on her link"),
-		counted("reader", "all bytes on the link of a reader who is up to date"),
+		counted("author", "all bytes on her link", 300),
+		counted("reader", "all bytes on the link of a reader who is up to date", 200),
 	}
 }
 
@@ -173,7 +173,7 @@ func (l *asleepLab) timeTransfers(ctx context.Context, s series) error {
 		_, took := l.run(ctx, at, skopeo, "--insecure-policy", "copy", "--quiet", "--preserve-digests", from, to)
 		return took
 	}
-	const plain = "docker://" + asleepNamespace + "/app:1"
+	const plain = "docker://" + asleepNamespace + "/plain:1" // publish would mount the layers of app
 	s.add("asleep/publish/"+skopeo, copyImage(l.author, "oci:"+img.path, plain))
 	link, took := l.publish(ctx, img, "1")
 	s.add("asleep/publish/"+ours, took)

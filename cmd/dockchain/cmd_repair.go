@@ -120,7 +120,8 @@ func repairLines(r node.RepairReport, areDoubtsAccepted bool) (lines []string) {
 	}
 	for _, folder := range r.MissingNetworks {
 		lines = append(lines, folder+" has no data, and the node now starts without it. "+
-			"If all of networks/ is gone, publish no longer refuses private layers, until dockchain restore FILE brings back their lists.")
+			"If all of networks/ is gone, publish no longer refuses private layers, "+
+			"until dockchain restore FILE brings back their lists.")
 	}
 	if r.SetAside != "" {
 		lines = append(lines, "The damaged files are in "+r.SetAside+". Delete them once all is well.")

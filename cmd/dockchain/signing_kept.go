@@ -110,7 +110,10 @@ func (g *global) reportKept(ctx context.Context, c *api.Client, signed api.Keepe
 	if check.Unlisted != "" {
 		g.warn("it is unknown whether %s still has your earlier releases: %s", r.namespace, oneLine(check.Unlisted))
 	}
-	lacks := cmp.Or(health.RegistryLacks(r.namespace, check.Lacking), health.RegistryLacksDocuments(r.namespace, check.LackingDocuments))
+	lacks := cmp.Or(
+		health.RegistryLacks(r.namespace, check.Lacking),
+		health.RegistryLacksDocuments(r.namespace, check.LackingDocuments),
+	)
 	if lacks != nil {
 		g.warn("%s; %s", lacks.Text, lacks.Fix)
 	}

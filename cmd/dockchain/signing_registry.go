@@ -228,9 +228,10 @@ func checkSoleKey(ctx context.Context, c *api.Client) error {
 }
 
 func unreadError(namespace string, err error) error {
-	hint := "try again later. If you have deleted " + registrykeeper.Repository(namespace) + ", run dockchain author claim " + namespace
+	repository := registrykeeper.Repository(namespace)
+	hint := "try again later. If you have deleted " + repository + ", run dockchain author claim " + namespace
 	if strings.Contains(err.Error(), api.ErrMalformed.Error()) { // the API has no code for it
-		hint = "delete the tag log of " + registrykeeper.Repository(namespace) + ", and try again on the machine that has signed last"
+		hint = "delete the tag log of " + repository + ", and try again on the machine that has signed last"
 	}
 	return &nameError{unsignedError(fmt.Errorf("your keeper may have newer entries: %v", err)), hint}
 }

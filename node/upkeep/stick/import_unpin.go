@@ -15,8 +15,9 @@ import (
 // unpinReplaced ends the pins that earlier sticks have made under the tags of c, except the tags in isIncomplete.
 //
 // A pin by TAG@DIGEST may belong to another application, and the site cannot download its image again. So it ends only
-// if c replaces that digest, and no other stick has brought it. A pin by the tag alone ends when the tag moves, which importUpstream handles for other
-// registries. A release stays pinned while any tag points to it, because its pin may have only one of those names.
+// if c replaces that digest, and no other stick has brought it. A pin by the tag alone ends when the tag moves, which
+// importUpstream handles for other registries. A release stays pinned while any tag points to it, because its pin may
+// have only one of those names.
 func (im *importing) unpinReplaced(ctx context.Context, c Contents, isIncomplete map[string]bool) error {
 	im.unpinning.Lock()
 	defer im.unpinning.Unlock()

@@ -91,9 +91,6 @@ func runClaim(ctx context.Context, g *global, o claimOptions, name string) error
 		if err := proveNamespace(ctx, g, o, name); err != nil || o.print {
 			return err
 		}
-		if err := awaitKeepersProof(ctx, g, o, name); err != nil {
-			return err
-		}
 	}
 	g.signing.isProving, g.signing.registry.claimed = false, name
 	res, err := requestClaim(ctx, g, req)
@@ -130,14 +127,10 @@ func runClaim(ctx context.Context, g *global, o claimOptions, name string) error
 	return g.ui.print(claimedView(res))
 }
 
-// awaitKeepersProof waits until everybody can read the proof at namespace, if the user's log names it as her keeper. A
-// repository that was deleted is private at first, and its log cannot be read until then.
-func awaitKeepersProof(ctx context.Context, g *global, o claimOptions, namespace string) error {
-	var keeper registryKeeper
-	if err := g.withData(ctx, func(c *api.Client) error { return keeper.readClaims(ctx, c) }); err != nil {
-		return err
-	}
-	for told := ""; keeper.named == namespace && !o.noWait; {
+// awaitKeepersProof waits until everybody can read the proof at namespace, which is the user's keeper. A repository that
+// was deleted is private at first, and its log cannot be read until then.
+func awaitKeepersProof(ctx context.Context, g *global, namespace string) error {
+	for told := ""; ; {
 		g.ui.startSpinner("waiting for " + namespace)
 		claim, err := recheckClaim(ctx, g, namespace)
 		if err != nil || claim.Holds || claim.Problem == "" {
@@ -151,7 +144,6 @@ func awaitKeepersProof(ctx context.Context, g *global, o claimOptions, namespace
 			return ctx.Err()
 		}
 	}
-	return nil
 }
 
 func requestClaim(ctx context.Context, g *global, req api.ClaimRequest) (res api.Claimed, err error) {

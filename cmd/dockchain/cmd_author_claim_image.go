@@ -23,10 +23,14 @@ import (
 // login is the user's.
 func proveNamespace(ctx context.Context, g *global, o claimOptions, namespace string) error {
 	var img nameproof.Image
+	var keeper registryKeeper
 	if err := g.withData(ctx, func(c *api.Client) error {
 		me, err := c.Author(ctx, "me")
+		if err != nil {
+			return err
+		}
 		img = nameproof.NewImage(me.Author)
-		return err
+		return keeper.readClaims(ctx, c)
 	}); err != nil {
 		return fmt.Errorf("claiming %s: %w", namespace, err)
 	}
@@ -45,13 +49,21 @@ func proveNamespace(ctx context.Context, g *global, o claimOptions, namespace st
 			"log in with docker login or podman login as somebody who may push there, or write the image to a file with --print",
 		}
 	}
+	isKeeper := keeper.named == namespace
 	if err != nil {
-		return &nameError{fmt.Errorf("pushing %s: %w", place, err), "nothing was signed; repeat the command"}
+		err = unsignedError(fmt.Errorf("%s could not be pushed: %w", place, err))
+		if isKeeper {
+			return keeper.formerError(err, "")
+		}
+		return &nameError{err, "repeat the command"}
 	}
 	if pushed {
 		g.ui.note("pushed %s", place)
 	}
-	return nil
+	if !isKeeper || o.noWait {
+		return nil
+	}
+	return awaitKeepersProof(ctx, g, namespace)
 }
 
 // pushProof pushes img to namespace, unless that has it already.

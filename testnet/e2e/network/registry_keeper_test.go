@@ -138,7 +138,7 @@ func TestRegistryKeeperRefusals(t *testing.T) {
 	bob.types("dockchain fetch '"+first+"'", 12, "leaks")
 
 	l.write("config.json", "{}")
-	alice.types(publishLine(image(2), "2"), 3, "docker login")
+	alice.types(publishLine(image(2), "2"), 1, "nothing was signed", "docker login")
 	l.logIn()
 	alice.publishKept(image(2), "2")
 

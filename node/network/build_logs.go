@@ -205,7 +205,7 @@ func (n *Network) buildReplication() (err error) {
 		KeeperNet:  n.remote.KeeperNet,
 		Membership: n.membershipCheck(),
 		FounderKey: n.founderKey(),
-		CheckRoom:  n.checkLogRoom,
+		CheckSize:  n.checkLogSize,
 	}, n.serviceLog)
 	copies := journalcopies.Config{
 		Keeper: n.journalCopies,

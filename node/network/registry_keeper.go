@@ -35,15 +35,15 @@ func (n *Network) buildPlanner() error {
 	return nil
 }
 
-// checkLogRoom returns an error if statements would make the author's log too large for a registry that is her keeper.
-func (n *Network) checkLogRoom(statements []ledger.Statement) error {
-	room := registrykeeper.Room{
+// checkLogSize returns an error if statements would make the author's log too large for a registry that is her keeper.
+func (n *Network) checkLogSize(statements []ledger.Statement) error {
+	limit := registrykeeper.SizeLimit{
 		Ledger: n.Ledger,
 		Author: n.Me.ID,
 		Keeper: n.keeperInLinks(n.Me.ID),
 		Bucket: n.Store.Storage(),
 	}
-	return room.Check(statements)
+	return limit.Check(statements)
 }
 
 // refusePublishOnPush returns an error while the author's log or the setting names a registry as her keeper. Only

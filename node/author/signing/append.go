@@ -184,7 +184,7 @@ func (signer *Signer) signHere(ctx context.Context, all []ledger.Statement, sign
 	if err := cmp.Or(signer.CheckSingleKey(false), signer.checkAnswered(ctx)); err != nil {
 		return nil, err
 	}
-	if err := signer.checkRoom(all...); err != nil {
+	if err := signer.checkSize(all...); err != nil {
 		return nil, err
 	}
 	proved, err := sign(ctx, signer.deps.Me.ID, signedBy(signer.deps.Me.Key, all...))

@@ -49,7 +49,7 @@ func TestCheckAllAgreesWithAppendAll(t *testing.T) {
 func TestFullLogTakesOnlyProtectiveEntries(t *testing.T) {
 	t.Parallel()
 	full := errors.New("the log is full")
-	cfg := authorlogtest.Config{CheckRoom: func([]ledger.Statement) error { return full }}
+	cfg := authorlogtest.Config{CheckSize: func([]ledger.Statement) error { return full }}
 	logs := authorlogtest.Open(t, authortest.OpenStores(t), cfg)
 	endOfClaim, err := (&ledger.NameClaim{By: logs.Me.ID, Name: "hub.example/alice", End: true}).Attest()
 	if err != nil {

@@ -232,7 +232,7 @@ func (signer *Signer) signBatch(ctx context.Context, head keeper.Head, all []*Pe
 		return b, err
 	}
 	statements = append(statements, more...)
-	if err := signer.checkRoom(statements...); err != nil {
+	if err := signer.checkSize(statements...); err != nil {
 		return b, err
 	}
 	proved, err := signer.deps.Ledger.SignAll(ctx, signer.deps.Me.ID, signedBy(signer.deps.Me.Key, statements...))

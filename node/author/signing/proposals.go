@@ -73,7 +73,7 @@ func (signer *Signer) proposeIfNew(ctx context.Context, p *Pending) (api.Said, e
 // appendMu, and has called ensureReady.
 func (signer *Signer) propose(ctx context.Context, st ledger.Statement, key ledger.Key) (api.Said, error) {
 	out := api.Said{Type: st.Type(), What: authorlog.DescribeStatement(st), Author: string(signer.deps.Me.ID)}
-	if err := signer.checkRoom(st); err != nil {
+	if err := signer.checkSize(st); err != nil {
 		return out, err
 	}
 	p, err := signer.deps.Ledger.Propose(ctx, signer.deps.Me.ID, st, key)

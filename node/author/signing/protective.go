@@ -56,8 +56,8 @@ func isProtective(e *ledger.Entry, granted map[grant]time.Time) bool {
 	return false
 }
 
-// checkRoom returns an error if the log has no room for all. Changes of keys and protective statements always pass.
-func (signer *Signer) checkRoom(all ...ledger.Statement) error {
+// checkSize returns an error if all would make the log too large. Changes of keys and protective statements always pass.
+func (signer *Signer) checkSize(all ...ledger.Statement) error {
 	ordinary := slices.DeleteFunc(slices.Clone(all), func(st ledger.Statement) bool {
 		switch st.(type) {
 		case *ledger.Rotate, *ledger.Recover, *ledger.Retire:
@@ -65,10 +65,10 @@ func (signer *Signer) checkRoom(all ...ledger.Statement) error {
 		}
 		return isProtective(&ledger.Entry{Author: signer.deps.Me.ID, Statement: st}, nil)
 	})
-	if len(ordinary) == 0 || signer.deps.CheckRoom == nil {
+	if len(ordinary) == 0 || signer.deps.CheckSize == nil {
 		return nil
 	}
-	return signer.deps.CheckRoom(ordinary)
+	return signer.deps.CheckSize(ordinary)
 }
 
 // protectivePart returns the statement to sign again after a key recovery has invalidated e. That is e's own, with one

@@ -40,9 +40,9 @@ type Deps struct {
 	// an open network.
 	Membership func(context.Context) (ledger.Statement, error)
 	FounderKey FounderKey // replaces a private network founder's key; nil in an open network
-	// CheckRoom returns an error if the log has no room for these statements. It is not asked about those that must
+	// CheckSize returns an error if these statements would make the log too large. It is not asked about those that must
 	// always fit, such as revocations. It may be nil.
-	CheckRoom func([]ledger.Statement) error
+	CheckSize func([]ledger.Statement) error
 }
 
 // Signer appends entries to this node's own log, and manages the author's keys.

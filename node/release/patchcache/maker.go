@@ -86,7 +86,7 @@ func (m *Maker) Prepare(plan Plan) {
 		default: // Run has taken them all meanwhile
 		}
 	}
-	m.plans <- plan // there is room, because senders hold mu
+	m.plans <- plan // this cannot block, because senders hold mu
 }
 
 // IsPatchable reports whether d is a stored layer of a kind that has patches: a tar, with gzip or without compression.

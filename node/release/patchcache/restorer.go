@@ -61,7 +61,7 @@ func (r *Restorer) Fits(chain []Step) bool {
 	for _, s := range chain {
 		most = max(most, s.Scratch+s.TargetSize)
 	}
-	return SizeOf(chain)+most <= r.disk.ScratchRoom()
+	return SizeOf(chain)+most <= r.disk.ScratchAvailable()
 }
 
 // A Base is a layer that is being prepared for a patch, in the background. It fails if the disk needs its space.

@@ -13,7 +13,7 @@ import (
 type Disk interface {
 	StagingDir() string
 	NewScratch(context.Context) (*blobs.Scratch, context.Context)
-	ScratchRoom() int64
+	ScratchAvailable() int64
 	CheckLater(digest.Digest)
 }
 

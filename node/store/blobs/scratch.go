@@ -30,7 +30,7 @@ type Scratch struct {
 	freed  chan struct{}
 
 	size    atomic.Int64
-	allowed atomic.Int64 // the size up to which the last look at the disk found room
+	allowed atomic.Int64 // the size up to which the last look at the disk found space
 }
 
 // A ScratchSet holds the open [Scratch] spaces of several stores, which may share a disk. The zero value is empty.
@@ -56,12 +56,12 @@ func (s *Store) NewScratch(ctx context.Context) (*Scratch, context.Context) {
 func (sc *Scratch) Grow(n int64) error {
 	size := sc.size.Load()
 	if size+n > sc.allowed.Load() {
-		room := sc.store.ScratchRoom()
-		if n > room {
+		available := sc.store.ScratchAvailable()
+		if n > available {
 			sc.cancel(ErrNoScratch)
 			return ErrNoScratch
 		}
-		sc.allowed.Store(size + min(room, n+scratchStep))
+		sc.allowed.Store(size + min(available, n+scratchStep))
 	}
 	sc.size.Add(n)
 	return nil
@@ -79,8 +79,8 @@ func (sc *Scratch) Release() {
 	}
 }
 
-// ScratchRoom returns how many more bytes of scratch files fit. It is negative if the disk is short.
-func (s *Store) ScratchRoom() int64 {
+// ScratchAvailable returns how many more bytes of scratch files fit. It is negative if the disk is short.
+func (s *Store) ScratchAvailable() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	space, scratch, err := s.measureDisk()
@@ -95,7 +95,7 @@ func (s *Store) ScratchRoom() int64 {
 // ReclaimScratch ends the jobs that have scratch files on the store's disk, unless need more bytes fit beside those
 // files. It returns once they are deleted. Writes call it themselves.
 func (s *Store) ReclaimScratch(need int64) {
-	if s.scratch.isEmpty() || need <= s.ScratchRoom() {
+	if s.scratch.isEmpty() || need <= s.ScratchAvailable() {
 		return
 	}
 	_, all, _ := s.measureDisk() // none if the disk is unknown

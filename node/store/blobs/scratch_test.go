@@ -14,7 +14,7 @@ import (
 
 const (
 	scratchSize = 50 << 20
-	besideRoom  = 1 << 10 // what fits beside the scratch files
+	spareBytes  = 1 << 10 // what fits beside the scratch files
 	scratchKeep = 100 << 20
 )
 
@@ -28,7 +28,7 @@ func withScratch(t *testing.T) (stores [2]*Store, scratch *Scratch, job context.
 			t.Fatal(err)
 		}
 		s.spaceOf = func(string) (filesys.Space, error) {
-			free := scratchKeep + scratchSize + besideRoom - written.Load()
+			free := scratchKeep + scratchSize + spareBytes - written.Load()
 			return filesys.Space{Free: uint64(free), Size: 1 << 30}, nil
 		}
 		s.SetLimits(Limits{KeepFree: scratchKeep}, func(context.Context, int64) { t.Error("images are evicted") })
@@ -69,7 +69,7 @@ func TestWritesReclaimScratch(t *testing.T) {
 		},
 	} {
 		for i := range 2 {
-			for size, wantEnded := range map[int]bool{besideRoom: false, besideRoom + 1: true} {
+			for size, wantEnded := range map[int]bool{spareBytes: false, spareBytes + 1: true} {
 				stores, _, job := withScratch(t)
 				err := write(stores[i], make([]byte, size))
 				if isEnded := job.Err() != nil; err != nil || isEnded != wantEnded {
@@ -84,7 +84,7 @@ func TestScratchCountsAsFree(t *testing.T) {
 	t.Parallel()
 	stores, _, _ := withScratch(t)
 	for i, s := range stores {
-		if got, want := s.Usage().Free, int64(scratchKeep+scratchSize+besideRoom); got != want {
+		if got, want := s.Usage().Free, int64(scratchKeep+scratchSize+spareBytes); got != want {
 			t.Errorf("store %d has %d bytes free, want %d", i, got, want)
 		}
 	}
@@ -93,11 +93,11 @@ func TestScratchCountsAsFree(t *testing.T) {
 func TestScratchLeavesReservedSpace(t *testing.T) {
 	t.Parallel()
 	stores, scratch, job := withScratch(t)
-	if _, err := stores[0].Reserve(t.Context(), []Want{{digest.FromString("a"), besideRoom}}); err != nil {
+	if _, err := stores[0].Reserve(t.Context(), []Want{{digest.FromString("a"), spareBytes}}); err != nil {
 		t.Fatal(err)
 	}
 	scratch.allowed.Store(0) // the next look at the disk is due
-	if err := scratch.Grow(besideRoom); !errors.Is(err, ErrNoScratch) || job.Err() == nil {
+	if err := scratch.Grow(spareBytes); !errors.Is(err, ErrNoScratch) || job.Err() == nil {
 		t.Errorf("Grow = %v, want %v and the end of the job", err, ErrNoScratch)
 	}
 }

@@ -28,7 +28,7 @@ type Config struct {
 	Witness    *witness.Witness
 	Claims     authorlog.Claims
 	IsRegistry func(host string) bool
-	CheckRoom  func([]ledger.Statement) error
+	CheckSize  func([]ledger.Statement) error
 }
 
 // Logs are the services of package authorlog, a Signer, and the stores below them.
@@ -180,7 +180,7 @@ func Open(t testing.TB, stores *authortest.Stores, cfg Config) *Logs {
 		CopyFinder: s.CopyFinder,
 		Syncer:     s.Syncer,
 		Witnesses:  s.Witnesses,
-		CheckRoom:  cfg.CheckRoom,
+		CheckSize:  cfg.CheckSize,
 	}, log)
 	return s
 }

@@ -7,10 +7,10 @@ import (
 	"github.com/dockchains/dockchain/ledger"
 )
 
-func TestRoomMeasuresWhatIsUploaded(t *testing.T) {
+func TestSizeLimitMeasuresWhatIsUploaded(t *testing.T) {
 	t.Parallel()
 	a := newAuthor(t)
-	room := Room{Ledger: a.ledger, Author: a.id, Bucket: &kv.Mem{}}
+	sizeLimit := SizeLimit{Ledger: a.ledger, Author: a.id, Bucket: &kv.Mem{}}
 	for _, size := range []uint64{10, entriesPerLayer, entriesPerLayer + 10} {
 		img, _ := a.push(size, nil, nil)
 		var total int64
@@ -20,21 +20,21 @@ func TestRoomMeasuresWhatIsUploaded(t *testing.T) {
 			total += int64(len(a.blobs[layer.Digest]))
 		}
 		for limit, want := range map[int64]bool{total: true, total - 1: false} {
-			if got, err := room.isWithin(limit); got != want || err != nil {
+			if got, err := sizeLimit.isWithin(limit); got != want || err != nil {
 				t.Errorf("isWithin(%d) = %t, %v; want %t for %s", limit, got, err, want, img.Manifest)
 			}
 		}
 	}
-	if got := room.load().Entries; got != entriesPerLayer {
+	if got := sizeLimit.load().Entries; got != entriesPerLayer {
 		t.Errorf("%d entries stay measured, want %d", got, entriesPerLayer)
 	}
-	room.Ledger = newAuthor(t).ledger
-	if got := room.load(); got != (measured{}) {
+	sizeLimit.Ledger = newAuthor(t).ledger
+	if got := sizeLimit.load(); got != (measured{}) {
 		t.Errorf("another log has the measurement %+v", got)
 	}
 }
 
-func TestRoomIsReserved(t *testing.T) {
+func TestSpaceIsReserved(t *testing.T) {
 	t.Parallel()
 	const current, next = "old.example/alice", "new.example/alice"
 	a := newAuthor(t)
@@ -65,11 +65,11 @@ func TestRoomIsReserved(t *testing.T) {
 		{"the first registry of a full log", "", maxOrdinaryBytes, choice, false},
 		{"the end beyond the limit", current, 2 * maxLogBytes, end, true},
 	} {
-		room := Room{Ledger: a.ledger, Author: a.id, Keeper: tt.keeper, Bucket: &kv.Mem{}}
-		if err := room.save(measured{Entries: entriesPerLayer, Bytes: tt.bytes}); err != nil {
+		sizeLimit := SizeLimit{Ledger: a.ledger, Author: a.id, Keeper: tt.keeper, Bucket: &kv.Mem{}}
+		if err := sizeLimit.save(measured{Entries: entriesPerLayer, Bytes: tt.bytes}); err != nil {
 			t.Fatal(err)
 		}
-		if err := room.Check([]ledger.Statement{tt.st}); (err == nil) != tt.fits {
+		if err := sizeLimit.Check([]ledger.Statement{tt.st}); (err == nil) != tt.fits {
 			t.Errorf("%s: got %v, want it to fit: %t", tt.name, err, tt.fits)
 		}
 	}

@@ -23,8 +23,8 @@ const (
 	measuredKey = "log-size"
 )
 
-// Room decides whether an author's own log may grow, given that readers take at most maxLogBytes from a registry.
-type Room struct {
+// SizeLimit decides whether an author's own log may grow, given that readers take at most maxLogBytes from a registry.
+type SizeLimit struct {
 	Ledger *ledger.Ledger
 	Author ledger.AuthorID
 	Keeper string    // the namespace that her log names, or ""
@@ -38,9 +38,9 @@ type measured struct {
 	Bytes   int64     `json:"bytes"`
 }
 
-// Check returns an error if statements would use the room that is reserved for revocations and changes of keys. The
+// Check returns an error if statements would use the space that is reserved for revocations and changes of keys. The
 // caller leaves those out. Only a log that names a registry, or begins to, has a limit.
-func (r Room) Check(statements []ledger.Statement) error {
+func (r SizeLimit) Check(statements []ledger.Statement) error {
 	var limit, added int64
 	for _, st := range statements {
 		own := r.limitFor(st)
@@ -73,7 +73,7 @@ func (r Room) Check(statements []ledger.Statement) error {
 }
 
 // limitFor returns the size that the log may have with st, in bytes, or 0 for any size.
-func (r Room) limitFor(st ledger.Statement) int64 {
+func (r SizeLimit) limitFor(st ledger.Statement) int64 {
 	var choice *ledger.KeeperChoice
 	var claim *ledger.NameClaim
 	if a, ok := st.(*ledger.Attest); ok { // most are neither
@@ -91,7 +91,7 @@ func (r Room) limitFor(st ledger.Statement) int64 {
 
 // isWithin reports whether the log's layers have at most limit bytes. It reads only the entries after those that it has
 // measured before, and only if they could exceed the limit.
-func (r Room) isWithin(limit int64) (bool, error) {
+func (r SizeLimit) isWithin(limit int64) (bool, error) {
 	head, err := r.Ledger.Head(r.Author)
 	if err != nil {
 		return false, err
@@ -123,7 +123,7 @@ func (r Room) isWithin(limit int64) (bool, error) {
 }
 
 // load returns the saved measurement, or an empty one if it is not of this log.
-func (r Room) load() (m measured) {
+func (r SizeLimit) load() (m measured) {
 	err := r.Bucket.View(func(tx kv.Txn) error {
 		b, err := tx.Get(measuredKey)
 		if err != nil {
@@ -140,7 +140,7 @@ func (r Room) load() (m measured) {
 	return m
 }
 
-func (r Room) save(m measured) (err error) {
+func (r SizeLimit) save(m measured) (err error) {
 	if m.Root, err = r.Ledger.RootAt(r.Author, m.Entries); err != nil {
 		return err
 	}
